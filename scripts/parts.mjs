@@ -1,19 +1,12 @@
-// Selects the parts of `.ci/full` and records their results. Without arguments, it writes their table in the docs.
+// Selects the parts of `.ci/full` and records their results. Without arguments, it updates the searches in the docs.
 import { spawnSync } from "node:child_process";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import {
-  CHECKED_PATHS,
-  closeFailure,
-  currentCommit,
-  openFailures,
-  ROOT,
-  recordBatch,
-  recordRound,
-  searchSummary,
-} from "./searches.mjs";
+import { parseParts } from "./part-list.mjs";
+import { closeFailure, openFailures, ROOT, recordBatch, recordRound, searchSummary } from "./searches.mjs";
 
 /**
+ * @typedef {import("./part-list.mjs").Part} Part
  * @typedef {{ passed: number, failed: number, skipped: number, seconds: number }} Figures
  * With `isLowerBound`, the seconds lack some runs of a part that was continued.
  * @typedef {Figures & { date: string, commit: string, node: string, summary: string, isLowerBound?: true }} Result
@@ -24,14 +17,20 @@ const PAGE = new URL("../docs/development/testing.md", import.meta.url);
 const FORMER_NAMES = new Map(["tiered-seeds", "undo-seeds"].map((name) => [name, "seeds"]));
 /** @type {Record<string, Result>} */
 const results = JSON.parse(readFileSync(RESULTS, "utf8"));
-const lines = readFileSync(new URL("../.ci/parts", import.meta.url), "utf8").matchAll(/^([\w-]+) +(\d+) +(.+)/gm);
-export const PARTS = [...lines].map(([, name, minutes, command]) => ({ name, minutes: Number(minutes), command }));
+export const PARTS = parseParts(readFileSync(new URL("../.ci/parts", import.meta.url), "utf8"));
 
-/** Returns the parts that passed longest ago and fit into `budget` minutes. @type {(budget: number) => string[]} */
+/**
+ * Returns the parts that fit into `budget` minutes: first those without a valid result, and then those that passed
+ * longest ago.
+ * @type {(budget: number) => string[]}
+ */
 function dueParts(budget) {
+  const valid = new Set(PARTS.filter((part) => obstacleOf(part) === null));
   const passedAt = ({ name }) => (results[name]?.failed === 0 ? Date.parse(results[name].date) : 0);
   const due = [];
-  for (const part of PARTS.toSorted((a, b) => passedAt(a) - passedAt(b))) {
+  for (const part of PARTS.toSorted(
+    (a, b) => Number(valid.has(a)) - Number(valid.has(b)) || passedAt(a) - passedAt(b),
+  )) {
     const minutes = Math.max(part.minutes, (results[part.name]?.seconds ?? 0) / 60);
     if (minutes > budget) continue;
     budget -= minutes;
@@ -59,33 +58,70 @@ function record([name, commit, summary, ...figures]) {
   writeFileSync(RESULTS, `${JSON.stringify(results, null, 2)}\n`);
 }
 
-/** Returns the reasons for which the results do not allow publishing `HEAD`. @type {() => string[]} */
-export function releaseObstacles() {
-  const ofParts = PARTS.flatMap(({ name }) => {
-    if (!(name in results)) return `${name} has not run.`;
-    const { failed, commit } = results[name];
-    if (failed > 0) return `${name} failed on ${commit}.`;
-    // This also fails for a commit that is dirty or unknown.
-    const { status } = spawnSync("git", ["diff", "--quiet", commit, "HEAD", "--", ...CHECKED_PATHS], { cwd: ROOT });
-    return status === 0 ? [] : `${name} ran on ${commit}, which is not the code of this commit.`;
-  });
-  return [...ofParts, ...openFailures().map(({ part, repeat }) => `${part} has an open failure: ${repeat}`)];
+/** Returns the output of git; null if it fails. @type {(...args: string[]) => string | null} */
+function git(...args) {
+  const { status, stdout } = spawnSync("git", args, { cwd: ROOT, encoding: "utf8", maxBuffer: Infinity });
+  return status === 0 ? stdout : null;
 }
 
-/** Returns the page with the current results. @type {() => string} */
-export function testingDocument() {
+/** Returns the paths that differ between two commits, or a commit and the working tree. @type {(...commits: string[]) => string[]} */
+function differences(...commits) {
+  return (
+    git("diff", "--name-only", "--no-renames", "-z", ...commits, "--")
+      ?.split("\0")
+      .filter(Boolean) ?? fail(`git cannot compare ${commits.join(" and ")}.`)
+  );
+}
+
+/** Returns a part's command in a commit. @type {(commit: string, name: string) => string | undefined} */
+function commandIn(commit, name) {
+  return parseParts(git("show", `${commit}:.ci/parts`) ?? "").find((part) => part.name === name)?.command;
+}
+
+/** Returns the commit that a part runs on, with "-dirty" if the part's files have changed. @type {(name: string) => string} */
+function commitOf(name) {
+  const part = PARTS.find((each) => each.name === name) ?? fail(`Unknown part: ${name}.`);
+  const untracked = git("ls-files", "--others", "--exclude-standard", "-z")?.split("\0").filter(Boolean) ?? [];
+  const isDirty =
+    [...differences("HEAD"), ...untracked].some(part.dependsOn) || commandIn("HEAD", name) !== part.command;
+  return `${git("rev-parse", "--short=8", "HEAD")?.trim()}${isDirty ? "-dirty" : ""}`;
+}
+
+/** Returns why a part's result does not hold for `HEAD`; null if it does. @type {(part: Part) => string | null} */
+function obstacleOf({ name, command, dependsOn }) {
+  if (!(name in results)) return `${name} has not run.`;
+  const { failed, commit } = results[name];
+  if (failed > 0) return `${name} failed on ${commit}.`;
+  if (commit.endsWith("-dirty") || git("cat-file", "-e", `${commit}^{commit}`) === null)
+    return `${name} ran on ${commit}, which is not a commit of this repository.`;
+  if (commandIn(commit, name) !== command) return `${name} ran on ${commit}, and its command has changed since.`;
+  const changed = differences(commit, "HEAD").filter(dependsOn);
+  const more = changed.length > 1 ? ` and ${changed.length - 1} more of its files have` : " has";
+  return changed.length === 0 ? null : `${name} ran on ${commit}, and ${changed[0]}${more} changed since.`;
+}
+
+/** Returns the reasons for which the results do not allow publishing `HEAD`. @type {() => string[]} */
+export function releaseObstacles() {
+  const open = openFailures().map(({ part, repeat }) => `${part} has an open failure: ${repeat}`);
+  return [...PARTS.flatMap((part) => obstacleOf(part) ?? []), ...open];
+}
+
+/** Returns a line with each part's latest result. @type {() => string[]} */
+function resultLines() {
   const open = openFailures();
-  const rows = PARTS.map(({ name, minutes }) => {
-    if (!(name in results)) return `| \`${name}\` | ${minutes} | | not run | | | |\n`;
+  return PARTS.map(({ name }) => {
+    if (!(name in results)) return `${name}: not run`;
     const { date, commit, node, seconds, passed, failed, skipped, summary, isLowerBound } = results[name];
-    const mark = failed > 0 ? "**failed:** " : open.some(({ part }) => part === name) ? "**open failure;** " : "";
-    const duration = `${isLowerBound ? "at least " : ""}${Math.ceil(seconds / 60)}`;
-    const result = `${mark}${summary || `${passed} passed, ${failed} failed, ${skipped} skipped`}`;
-    return `| \`${name}\` | ${[minutes, duration, result, date.slice(0, 10), commit, node].join(" | ")} |\n`;
+    const mark = failed > 0 ? "FAILED: " : open.some(({ part }) => part === name) ? "open failure; " : "";
+    const duration = `${isLowerBound ? "at least " : ""}${Math.ceil(seconds / 60)} min`;
+    const result = summary || `${passed} passed, ${failed} failed, ${skipped} skipped`;
+    return `${name}: ${mark}${result} (${duration}, ${date.slice(0, 10)}, ${commit}, Node ${node})`;
   });
-  return readFileSync(PAGE, "utf8")
-    .replace(/(?<=\| commit \| Node \|\n\|---.*\n)(\|.*\n)*/, () => rows.join(""))
-    .replace(/(?<=^### Searches\n\n).*(\n(\n- .*)+)?/m, searchSummary);
+}
+
+/** Returns the page with the current figures of the searches. @type {() => string} */
+export function testingDocument() {
+  return readFileSync(PAGE, "utf8").replace(/(?<=^### Searches\n\n).*(\n(\n- .*)+)?/m, searchSummary);
 }
 
 /** @type {(message: string) => never} */
@@ -112,7 +148,8 @@ const CHANGES = {
 /** @type {Record<string, (words: string[]) => string[]>} */
 const QUERIES = {
   select,
-  commit: () => [currentCommit()],
+  commit: ([name]) => [commitOf(name)],
+  results: resultLines,
   open: () => openFailures().map(({ repeat, commit, detail }) => `${repeat} # on ${commit}: ${detail}`),
   obstacles: releaseObstacles,
 };

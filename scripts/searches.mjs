@@ -19,8 +19,8 @@ import { simulatorArguments } from "./seeds.mjs";
  */
 
 export const ROOT = fileURLToPath(new URL("..", import.meta.url));
-/** Selects the files whose changes outdate a result. */
-export const CHECKED_PATHS = [".", ":!.ci/results.json", ":!.ci/searches.jsonl", ":!docs", ":!*.md"];
+/** Selects the files whose uncommitted changes mark the commit of a batch as dirty. */
+const CHECKED_PATHS = [".", ":!.ci/results.json", ":!.ci/searches.jsonl", ":!docs", ":!*.md"];
 const LEDGER = join(ROOT, ".ci", "searches.jsonl");
 const SIMULATOR = "simulator";
 const MAX_DETAIL = 300;
@@ -39,7 +39,7 @@ const entries = () =>
     .map((line) => JSON.parse(line));
 
 /** @type {() => string} */
-export function currentCommit() {
+function currentCommit() {
   return git("rev-parse", "--short=8", "HEAD") + (git("status", "--porcelain", "--", ...CHECKED_PATHS) && "-dirty");
 }
 

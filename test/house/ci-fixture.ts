@@ -22,6 +22,7 @@ export function repository(context: TestContext) {
   context.after(() => rmSync(cwd, { recursive: true, force: true }));
   for (const path of [
     ".ci",
+    "scripts/part-list.mjs",
     "scripts/parts.mjs",
     "scripts/searches.mjs",
     "scripts/seeds.mjs",

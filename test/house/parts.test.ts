@@ -26,14 +26,14 @@ test("each file with variants, and each suite outside the gate, is in one part o
   );
 });
 
-test("the docs describe each part, and have its latest result (if not, run `node scripts/parts.mjs`)", () => {
+test("the docs describe each part, and have the searches' figures (if not, run `node scripts/parts.mjs`)", () => {
   const page = read("docs/development/testing.md");
   for (const { name } of parts) assert.ok(page.split("### Results")[0].includes(`\`${name}\``), `${name} is missing`);
   assert.equal(page, testingDocument());
 });
 
 test("`.ci/full` records each part's result, and --due chooses those that passed longest ago", { skip }, (context) => {
-  const { write, git, commit, bash, page } = repository(context);
+  const { write, git, commit, bash, results } = repository(context);
   write(
     ".ci/parts",
     "seeds 1 step x true\nolder 1 step x echo 3 passed, 0 failed\nbroken 5 search step x false\nnew 9 :",
@@ -43,7 +43,10 @@ test("`.ci/full` records each part's result, and --due chooses those that passed
   assert.equal(ran.status, 1);
   assert.match(ran.stdout, /\n4 passed, 1 failed, 0 skipped\n$/);
   const id = git("rev-parse", "--short=8", "HEAD");
-  assert.match(page(), new RegExp(`older.* 3 passed, 0 failed.* ${id} . v\\d.*\n.*broken.*failed:.*\n.*new.*not run`));
+  assert.match(
+    results("results").stdout,
+    new RegExp(`older: 3 passed, 0 failed.* ${id}, Node v\\d.*\nbroken: FAILED.*\nnew: not run`),
+  );
   assert.equal(bash(".ci/full", "--list", "--due", "60").stdout, "broken\nnew\nolder\nseeds\n");
   assert.equal(bash(".ci/full", "--list", "--due", "8").stdout, "broken\nolder\nseeds\n");
   assert.equal(bash(".ci/full", "--due", "1h").stderr, '--due is "1h", but must be in minutes.\n');
@@ -90,7 +93,7 @@ test("a failing seed outlasts a clean batch, until it names a test or an open fa
 test("a part that is missing, has failed, is old or has an open failure is an obstacle to a release", {
   skip,
 }, (context) => {
-  const { write, commit, bash, results, page } = repository(context);
+  const { write, commit, bash, results } = repository(context);
   write(".ci/parts", "proof 1 round step x sh -c 'test $HOLDFAST_TEST_SEED != 7'");
   write("a.test.ts", 'test("a record is kept")');
   commit();
@@ -100,26 +103,68 @@ test("a part that is missing, has failed, is old or has an open failure is an ob
   assert.match(obstacles(), /^proof failed on /);
   bash("-c", "HOLDFAST_TEST_SEED= .ci/full");
   assert.equal(obstacles(), "proof has an open failure: HOLDFAST_TEST_SEED=7 .ci/full proof\n");
-  assert.match(page(), /`proof`.*open failure.* 1 passed/);
+  assert.match(results("results").stdout, /^proof: open failure; 1 passed/);
   results("close", "7", "a.test.ts", "is kept");
   commit();
   assert.equal(obstacles(), "");
   write("broker.ts", "");
   commit();
-  assert.match(obstacles(), /^proof ran on \w{8}, which is not the code of this commit/);
+  assert.match(obstacles(), /^proof ran on \w{8}, and broker.ts has changed since/);
 });
 
 test("a continued part records the time of all its runs and the first one's commit", { skip }, (context) => {
-  const { write, git, commit, bash, page } = repository(context);
+  const { write, git, commit, bash, results } = repository(context);
   write(".ci/parts", "long 1 continue_in kept; SECONDS=$((SECONDS + 610)); step x true\nshort 1 step x true");
+  write(".gitignore", "kept");
   commit();
   const first = git("rev-parse", "--short=8", "HEAD");
   bash(".ci/full", "long");
   commit();
   bash(".ci/full");
   assert.match(
-    page(),
-    new RegExp(`long. . 1 . 21 .* ${first} .*\n.*short.* ${git("rev-parse", "--short=8", "HEAD")} `),
+    results("results").stdout,
+    new RegExp(`^long: .*21 min, .* ${first}, .*\nshort: .* ${git("rev-parse", "--short=8", "HEAD")}, `),
   );
   assert.equal(bash(".ci/full", "--list", "--due", "15").stdout, "short\n");
+});
+
+test("a commit in src/learn/ leaves `explorer` valid, and one in src/core/ does not", { skip }, (context) => {
+  const { write, git, commit, results } = repository(context);
+  const change = (path: string, text = "") => {
+    write(path, text);
+    commit();
+  };
+  const pass = (name: string) => results("record", name, results("commit", name).stdout.trim(), "", "1", "1", "0", "0");
+  const obstacles = () =>
+    results("obstacles")
+      .stdout.match(/^(explorer|browser) .*/gm)
+      ?.join("\n")
+      .replace(/ on \w{8}/g, "");
+  commit();
+  for (const name of ["explorer", "browser"]) pass(name);
+  change("CHANGELOG.md");
+  assert.equal(obstacles(), undefined);
+  change("src/learn/chapter.ts");
+  assert.equal(obstacles(), "browser ran, and src/learn/chapter.ts has changed since.");
+  change("src/core/rule.ts");
+  assert.match(obstacles() ?? "", /^explorer ran, and src\/core\/rule.ts has changed since/m);
+
+  pass("explorer");
+  assert.doesNotMatch(results("select", "--due", "14").stdout, /explorer/);
+  git("mv", "src/core/rule.ts", "src/learn/rule.ts");
+  commit();
+  assert.match(obstacles() ?? "", /^explorer ran, and src\/core\/rule.ts has changed since/m);
+  pass("explorer");
+  change(".ci/parts", read(".ci/parts").replace("run test explorer", "run test explorer --verbose"));
+  assert.match(obstacles() ?? "", /^explorer ran, and its command has changed since/m);
+});
+
+test("a result does not count if the part's own files were not committed", { skip }, (context) => {
+  const { write, commit, results } = repository(context);
+  commit();
+  write("src/learn/chapter.ts", "");
+  assert.match(results("commit", "explorer").stdout, /^\w{8}\n$/);
+  const dirty = results("commit", "browser").stdout.trim();
+  results("record", "browser", dirty, "", "1", "1", "0", "0");
+  assert.match(results("obstacles").stdout, /^browser ran on \w{8}-dirty, which is not a commit of this repository/m);
 });
