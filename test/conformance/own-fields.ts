@@ -193,6 +193,11 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   {
     message: "Fetch",
+    fields: ["Request.wantsEmptyBatches"],
+    purpose: "a backup's copy of the batches without records",
+  },
+  {
+    message: "Fetch",
     fields: ["Response.mayLackTombstones"],
     purpose: "a follower that compaction has overtaken",
     decision: 51,

@@ -264,13 +264,12 @@ test("`why` lists the true cause for a real consumer that skips, fails or is del
   await Promise.all(Object.entries(cases).map(check)).finally(() => client.close());
 });
 
-test("`why` recognizes that kafkajs is stuck on a batch emptied by compaction", async () => {
+test("`why` blames an empty batch only if a fetch returns nothing else", async (context) => {
   const topics = [{ name: "prices", configs: { "cleanup.policy": "compact" } }];
   await using compacting = await Holdfast.start({ brokers: 1, topics });
   await compacting.produce("prices", [{ key: "tea", value: "1" }]);
   await compacting.produce("prices", [{ key: "coffee", value: null }]);
   await compacting.advance({ days: 8 });
-  await compacting.produce("prices", [{ key: "milk", value: "2" }]);
   const client = await Admin.connect(compacting.bootstrapServers);
   const consumer = kafkaJs(compacting.bootstrapServers).consumer({ groupId: "shop", maxWaitTimeInMs: 50 });
   try {
@@ -280,12 +279,21 @@ test("`why` recognizes that kafkajs is stuck on a batch emptied by compaction", 
     await consumer.subscribe({ topic: "prices", fromBeginning: true });
     await consumer.run({ eachMessage: async () => {} });
     await until("kafkajs has fetched the empty batch several times", 60_000, async () => fetches > 5);
-    const found = await why(
-      client,
-      await recordPorts(),
-      { topic: "prices", partition: 0, offset: 2, group: "shop" },
-      0,
+    consumer.pause([{ topic: "prices" }]);
+    const paused = fetches;
+    await until("the last fetch has ended", 60_000, async () => fetches > paused + 1);
+    await compacting.produce("prices", [{ key: "milk", value: "2" }]);
+    const ports = await recordPorts();
+    const ask = () => why(client, ports, { topic: "prices", partition: 0, offset: 2, group: "shop" }, 0);
+    assert.equal((await ask()).reason, "stuck");
+
+    // Apache Kafka returns the empty batch alone, as Holdfast does to a backup.
+    const link = await client.broker(1);
+    const call = link.call.bind(link) as (...args: unknown[]) => Promise<unknown>;
+    context.mock.method(link, "call", (api: unknown, request: object, ...rest: unknown[]) =>
+      call(api, api === Apis.Fetch ? { ...request, wantsEmptyBatches: true } : request, ...rest),
     );
+    const found = await ask();
     assert.equal(found.reason, "empty-batch");
     assert.match(found.message, /kafkajs.* offset 2\./);
   } finally {

@@ -130,7 +130,7 @@ async function request(
     })),
   }));
   // With a minimum of 0, the leader would not wait for remote records.
-  const body = { replicaId: -1, minBytes: 1, maxBytes, sessionEpoch: -1, topics };
+  const body = { replicaId: -1, minBytes: 1, maxBytes, sessionEpoch: -1, topics, wantsEmptyBatches: true };
   const version = isForeign ? LAST_FETCH_WITH_NAMES : Apis.Fetch.maxVersion;
   const keyOf = ({ topic, topicId }: Pick<CutLog, "topic" | "topicId">, partition: number): string =>
     `${isForeign ? topic : topicId} ${partition}`;

@@ -29,6 +29,7 @@
  * a follower that compaction may have removed tombstones or transaction markers above its fetch offset.
  * With `cleaning` and `compaction`, the replicas agree on which of these may go (tombstone-agreement.ts).
  * With `kept`, a leader names the removed records that the follower must keep for `holdfast undo`.
+ * With `wantsEmptyBatches`, a backup gets the batches without records that consumers are spared.
  * In the metadata quorum, `voterReport` has a voter's clock and configs, and `knownDirectoryId` is as in Vote.
  */
 import {
@@ -96,6 +97,7 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
     allowsUncleanElections: bool("12+"),
     defaultReplicationFactor: int16("12+", { default: 3, tag: 0 }),
   }),
+  wantsEmptyBatches: bool("12+", { tag: 10_004 }),
 });
 export type FetchRequest = Value<typeof FetchRequest>;
 

@@ -1,10 +1,12 @@
 import type { Timer, TimerTask } from "../../ports/index.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import type { Log } from "../../storage/log.js";
 import type { AbortedTransaction } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
 import type { FollowerFetch, WaitingFetch } from "../partition-waits.js";
 import { LeaderThrottle } from "../throttles/leader-throttle.js";
 import { noticeAfterRead } from "../tombstone-agreement.js";
+import { LONE_BATCH_DELAY_MS } from "./empty-batches.js";
 import type { FetchPart } from "./fetch-part.js";
 import { type FetchReplicaContext, preparePart } from "./partition-read.js";
 import type { WatchedParts } from "./watched-parts.js";
@@ -42,6 +44,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
   readonly rackId: string;
   /** Whether another replica wants batches for a hole in its log. Any replica may serve them. */
   isRepair = false;
+  /** Whether the reader is a consumer, rather than a replica or backup that copies the log (see `EmptyBatches`). */
+  protected skipsEmptyBatches = false;
   /** Identifies the connection on which the request arrived. */
   protected connection: object = this;
   /** Partitions to check, in the order in which they are read. */
@@ -68,6 +72,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
   private maxReadBytes: number;
   /** Whether the response has room for records that have not been appended yet. */
   private canGrow = false;
+  /** Whether the current pass has found only empty batches in a partition. */
+  private hasLoneBatch = false;
   isDone = false;
   isWoken = false;
   private manager: FetchReplicaContext | null = null;
@@ -212,6 +218,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
     this.catchUpBytes = 0;
     this.bulkBytes = 0;
     this.canGrow = false;
+    this.hasLoneBatch = false;
     this.unknownCount = 0;
     this.next = 0;
     this.throttle = null;
@@ -242,14 +249,22 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
         this.throttle ??= new LeaderThrottle(manager.throttles.leader);
         this.throttle.limit(part, part.partition, part.replica, log);
       }
-      if (!log.read(part)) {
-        this.isReading = true;
-        this.onMemoryUsed(this.bytes + this.slackBytes + part.maxBytes);
-        return;
-      }
+      if (!this.readPart(part, log)) return;
       this.addResult(part);
     }
     this.completeOrWait();
+  }
+
+  /** Returns false if the read waits for the disk. */
+  private readPart(part: FetchPart, log: Log): boolean {
+    while (log.read(part)) if (!this.mustReadAgain(part)) return true;
+    this.isReading = true;
+    this.onMemoryUsed(this.bytes + this.slackBytes + part.maxBytes);
+    return false;
+  }
+
+  private mustReadAgain(part: FetchPart): boolean {
+    return this.skipsEmptyBatches && part.emptyBatches.skip(part);
   }
 
   /** Producers wait for an in-sync replica, so neither bulk writes nor replicas that are catching up use up its room. */
@@ -267,9 +282,12 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
       part.clear();
       return;
     }
-    // A read in which no batch fitted counts too, so that a fetch without room does not try every partition.
-    this.slackBytes += Math.max(0, (part.loans[0]?.memory.length ?? part.maxBytes) - part.bytes);
     this.run(() => {
+      const { log } = part.partition as Partition;
+      if (log !== null && this.mustReadAgain(part) && !this.readPart(part, log)) return;
+      // A read in which no batch fitted counts too, so that a fetch without room does not try every partition.
+      if (part.emptyBatches.lone === null)
+        this.slackBytes += Math.max(0, (part.loans[0]?.memory.length ?? part.maxBytes) - part.bytes);
       this.addResult(part);
       this.readNextParts();
     });
@@ -302,6 +320,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
       if (part.compaction !== null) part.compaction = noticeAfterRead(partition.log, part.compaction);
       const isFull = part.nextOffset < part.maxOffset && (part.bytes > 0 || !part.minOneBatch);
       if (!isFull) this.canGrow = true;
+      if (part.emptyBatches.lone !== null) this.hasLoneBatch = true;
       this.bytesReadable += isFull ? Math.max(part.bytes, part.maxBytes) : part.bytes;
       this.bytes += part.bytes;
       if (part.givesWay) this.bulkBytes += part.bytes;
@@ -309,7 +328,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
       if (this.readCommitted && !this.isFromFollower) {
         part.aborted =
           part.remote?.aborted ??
-          (part.bytes === 0 ? NO_ABORTED : partition.log.abortedTransactions(part.fetchOffset, part.nextOffset));
+          (part.bytes === 0 ? NO_ABORTED : partition.log.abortedTransactions(part.startOffset, part.nextOffset));
       }
       if (part.remote !== null) this.onRemoteResult(part.bytes, part.remote.waitMs);
     }
@@ -342,6 +361,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
       this.isDone = true;
       this.onMemoryUsed(0);
       this.stopWaiting();
+      if (this.hasLoneBatch) for (const part of this.parts) part.addLoneBatch();
       this.watched?.updateDue();
       this.throttle?.onResponse();
       if (!this.isFromFollower) this.updateStats();
@@ -361,6 +381,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
     }
     if (this.isFromFollower && this.parts.some(isFirstFetch)) waitMs = Math.min(waitMs, FIRST_WAIT_MS);
     if (this.throttle !== null) waitMs = Math.min(waitMs, Math.max(1, this.throttle.waitMs()));
+    if (this.hasLoneBatch) this.deadlineMs += LONE_BATCH_DELAY_MS;
     this.completeWithin(waitMs);
   }
 

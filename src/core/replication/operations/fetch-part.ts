@@ -6,6 +6,7 @@ import type { Partition } from "../partition.js";
 import type { SessionPart } from "../partition-waits.js";
 import type { RemoteReplica } from "../remote-replica.js";
 import { type CleaningReport, type CompactionNotice, isSameAgreement } from "../tombstone-agreement.js";
+import { EmptyBatches } from "./empty-batches.js";
 import type { FetchOperation } from "./fetch-operation.js";
 import type { WatchedParts } from "./watched-parts.js";
 
@@ -54,6 +55,7 @@ export class FetchPart extends LogRead {
   /** Broker from which the consumer should fetch instead; −1 for this broker. */
   preferredReadReplica = -1;
   aborted: readonly AbortedTransaction[] | null = null;
+  readonly emptyBatches = new EmptyBatches();
 
   /** Values that were last sent to the session's client. */
   sentHighWatermark = -1;
@@ -171,6 +173,15 @@ export class FetchPart extends LogRead {
     this.leaderEpoch = -1;
     this.preferredReadReplica = -1;
     this.aborted = null;
+    this.emptyBatches.reset();
+  }
+
+  /** Adds the last skipped batch to a result without records. */
+  addLoneBatch(): void {
+    const { lone } = this.emptyBatches;
+    if (lone === null || this.errorCode !== ErrorCode.NONE) return;
+    this.chunks = [lone];
+    this.bytes = lone.length;
   }
 
   fail(errorCode: number): void {

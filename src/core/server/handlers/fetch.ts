@@ -3,6 +3,7 @@ import { findTopic } from "../../metadata/image.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { FetchResponse } from "../../protocol/messages/01-fetch.js";
+import { DEBUGGING_REPLICA } from "../../protocol/messages/02-list-offsets.js";
 import type { Input } from "../../protocol/schema.js";
 import { REGISTRY_CLIENT } from "../../replication/conditional-append.js";
 import { onFollowerSpace } from "../../replication/full-disks.js";
@@ -102,6 +103,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       body.rackId,
     );
     this.isRepair = replicaId >= 0 && body.isRepair;
+    this.skipsEmptyBatches = replicaId < 0 && replicaId !== DEBUGGING_REPLICA && !body.wantsEmptyBatches;
     this.connection = request.connection;
     this.request = request;
     this.scope = scope;
