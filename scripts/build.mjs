@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { bundle } from "./bundle.mjs";
+import { bundle, bundleProgram } from "./bundle.mjs";
 import { bundleLibraries } from "./bundle-libraries.mjs";
 import { compress } from "./compress.mjs";
 import { endChild, isInterrupted, onInterruption } from "./interruption.mjs";
@@ -28,9 +28,15 @@ const COMPILER_ENVIRONMENT = { GOGC: "400", GOMEMLIMIT: "2GiB" };
  */
 const PRODUCTS = {
   modules: { outputs: ["src/cli/main.js", "src/index.js"], reads: isCompiled, make: compile },
+  program: {
+    outputs: ["program/main.cjs", "program/serve-node.cjs"],
+    folders: ["program"],
+    reads: isBuildScript,
+    make: () => bundleProgram(root),
+  },
   bundles: {
-    outputs: ["program/main.cjs", "program/serve-node.cjs", "lib/cli.js", "lib/index.js", "cjs/index.cjs"],
-    folders: ["program", "lib", "cjs", "types"],
+    outputs: ["lib/cli.js", "lib/index.js", "cjs/index.cjs"],
+    folders: ["lib", "cjs", "types"],
     reads: isBundled,
     make: (scope) => bundle(root, { withTypes: scope === "all" }),
   },
@@ -50,13 +56,16 @@ export const ALL_PRODUCTS = Object.keys(PRODUCTS);
  */
 export async function build(wanted = ALL_PRODUCTS, scope = "all") {
   const states = fileStates();
-  const update = (name) => updateProduct(name, name === "modules" || wanted.includes(name), scope, states);
+  // The library and the command line start the broker's program.
+  const needed = ["modules", ...wanted, ...(wanted.includes("bundles") ? ["program"] : [])];
+  const update = (name) => updateProduct(name, needed.includes(name), scope, states);
   // tsc does not notice if its output files were deleted, so in that case everything is compiled again.
   if (!exist([...PRODUCTS.modules.outputs, ...(scope === "all" ? COMPILED : [])]))
     for (const path of [stampOf("modules"), ...BUILD_INFOS]) rmSync(path, { force: true });
   const updateServer = async () => {
     await update("modules");
     await bundleLibraries(root);
+    await update("program");
     await update("bundles");
     markProgramAsCurrent();
     await update("tab");
@@ -105,7 +114,11 @@ function isProductSource(path) {
 }
 
 function isBundled(path) {
-  return (isCompiled(path) && isProductSource(path)) || /^scripts[\\/][\w-]+\.mjs$/.test(path);
+  return (isCompiled(path) && isProductSource(path)) || isBuildScript(path);
+}
+
+function isBuildScript(path) {
+  return /^scripts[\\/][\w-]+\.mjs$/.test(path);
 }
 
 async function compile(scope) {

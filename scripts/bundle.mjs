@@ -1,6 +1,6 @@
 // Bundles the modules that tsc wrote; see docs/decisions/0007-bundle-the-broker-into-one-file.md.
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { chunkGroups, programGroups } from "./chunks.mjs";
 import { writeCommonJs } from "./commonjs.mjs";
 import { withConstants } from "./constants.mjs";
@@ -34,28 +34,29 @@ const LIB_ENTRIES = {
  */
 const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jose", "yaml"];
 
-/**
- * Bundles the program that runs a broker, and all files of the package: library, command line,
- * CommonJS and, if tsc has written declarations, types.
- */
-export async function bundle(root, { withTypes }) {
+/** Bundles the program that runs a broker. Returns its sources. @type {(root: string) => Promise<string[]>} */
+export async function bundleProgram(root) {
   const compiled = (name) => join(root, "dist", "src", `${name}.js`);
-  process.stderr.write("Bundling …\n");
+  process.stderr.write("Bundling the broker …\n");
+  const modules = [];
+  const write = async (input, options) => modules.push(...(await writeBundle(root, "program", input, options)));
   // The entry point only loads the program. The program is a CommonJS file, because Node 20
   // can cache the compiled code of scripts but not of modules. The entry point is CommonJS too, so
   // that a broker does not start Node's ES module loader.
   const entry = { main: compiled("runtime/process/main") };
-  await writeBundle(root, "program", entry, { format: "cjs", external: [/\/serve-node\.js$/] });
+  await write(entry, { format: "cjs", external: [/\/serve-node\.js$/] });
   const program = { "serve-node": compiled("runtime/process/serve-node") };
-  await writeBundle(root, "program", program, { replaces: false, format: "cjs", groups: programGroups(root) });
+  await write(program, { replaces: false, format: "cjs", groups: programGroups(root) });
   // The worker has its own bundle, because code that it shares with the broker's program would
   // otherwise end up in a third file.
-  await writeBundle(
-    root,
-    "program",
-    { "worker-thread": compiled("runtime/codecs/worker-thread") },
-    { replaces: false },
-  );
+  await write({ "worker-thread": compiled("runtime/codecs/worker-thread") }, { replaces: false });
+  return modules.map((path) => relative(join(root, "dist"), path).replace(/\.js$/, ".ts"));
+}
+
+/** Bundles the other files of the package: library, command line, CommonJS and, if tsc has written declarations, types. */
+export async function bundle(root, { withTypes }) {
+  const compiled = (name) => join(root, "dist", "src", `${name}.js`);
+  process.stderr.write("Bundling …\n");
   const modules = Object.entries(LIB_ENTRIES);
   await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, compiled(module)])), {
     groups: chunkGroups(root, Object.values(LIB_ENTRIES)),
@@ -66,10 +67,12 @@ export async function bundle(root, { withTypes }) {
   await writeCommonJs(root, { index, vitest, testcontainers, protocol, sim }, { withTypes });
 }
 
+/** Returns the paths of all modules that the bundler has read. */
 async function writeBundle(root, folder, input, { replaces = true, format = "es", external = [], groups = [] } = {}) {
   const { build } = await import("vite");
   const extension = format === "es" ? "js" : "cjs";
   const isProgram = "serve-node" in input;
+  const modules = [];
   await build({
     root,
     configFile: false,
@@ -78,7 +81,10 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
     plugins: [
       {
         name: "source-maps-of-tsc",
-        load: withSourceMap,
+        load(path) {
+          modules.push(path);
+          return withSourceMap(path);
+        },
         renderChunk(code) {
           return withConstants(code, this.parse(code));
         },
@@ -124,6 +130,7 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
       },
     },
   });
+  return modules;
 }
 
 /**

@@ -32,10 +32,11 @@ function collectAssigned(node, names) {
   } else if (node.type === "UpdateExpression") {
     collectTargets(node.argument, names);
   }
-  for (const value of Object.values(node)) {
-    for (const child of Array.isArray(value) ? value : [value]) {
-      if (typeof child?.type === "string") collectAssigned(child, names);
-    }
+  for (const key in node) {
+    const value = node[key];
+    if (typeof value !== "object" || value === null) continue;
+    if (!Array.isArray(value)) collectAssigned(value, names);
+    else for (const child of value) if (child !== null) collectAssigned(child, names);
   }
 }
 

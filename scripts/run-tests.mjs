@@ -2,11 +2,12 @@
 import { join, relative, sep } from "node:path";
 import { parseArgs } from "node:util";
 import { collect, root } from "./build.mjs";
+import { changedPaths } from "./changed-paths.mjs";
 import { joinTestFiles } from "./join-tests.mjs";
 import { DRAWN_SEED } from "./seeds.mjs";
 import { emulationEnvironment, productsOf, SUITES } from "./suites.mjs";
 import { withoutRunning } from "./test-job.mjs";
-import { changedPaths, filesOf, hasVariants, isNamed, suitesCovering } from "./test-plan.mjs";
+import { filesOf, hasVariants, isNamed, suitesCovering } from "./test-plan.mjs";
 import { longestFirst, runQueue, shortestFirst } from "./test-queue.mjs";
 import { saveTimes } from "./test-times.mjs";
 import { missingTool } from "./test-tools.mjs";

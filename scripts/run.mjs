@@ -7,7 +7,7 @@
 //   prepare                  called by npm and pnpm before packing and when installing from git
 //   test [suite…] [path…]    the quick suites, or the given ones; docs/development/testing.md lists the options
 //   check                    format, lint, types, house rules, quick tests
-//   format, lint [path…]     fix what the formatter or the linter can fix
+//   format, lint [path…]     fix what the formatter or the linter can fix, by default in the changed files
 //   bench [arguments]        benchmarks, compared with Apache Kafka
 //   proof [arguments]        faults on real processes, with real clients and a checker
 //   kafka-tests [options]    Apache Kafka's own integration tests, on Holdfast's processes
@@ -54,10 +54,10 @@ switch (verb) {
     await test(["house", "unit"]);
     break;
   case "format":
-    process.exitCode = await biome(["check", "--write", "--linter-enabled=false", ...words]);
+    process.exitCode = await fix(["check", "--write", "--linter-enabled=false"]);
     break;
   case "lint":
-    process.exitCode = await biome(["lint", "--fix", ...words]);
+    process.exitCode = await fix(["lint", "--fix"]);
     break;
   case "bench":
     await prepare();
@@ -127,6 +127,16 @@ async function runInThisProcess(file, args) {
   if (process.env.npm_lifecycle_event !== undefined && process.ppid !== parent) process.exit(1);
   process.argv = [process.argv[0], path, ...args];
   await import(pathToFileURL(path).href);
+}
+
+/** Runs Biome on the paths among the arguments, or else on the changed files. */
+async function fix(command) {
+  if (words.some((word) => !word.startsWith("-"))) return biome([...command, ...words]);
+  const { pathsToFormat } = await import("./changed-paths.mjs");
+  const paths = pathsToFormat();
+  if (paths.length > 0) return biome([...command, "--no-errors-on-unmatched", ...words, ...paths]);
+  console.log("No file has changed since main. To read all files, add `-- .`");
+  return 0;
 }
 
 async function biome(args) {

@@ -146,6 +146,7 @@ export const COVERAGE = [
 
 /** The products of the build that test files use, besides the modules. The first pattern that matches counts. */
 const USES = [
+  [/^test\/e2e\/command-line\.(?!console|slow)/, ["bundles"]],
   [
     /^src\/console\/server\/built-files|^test\/e2e\/(command-line|console|examples|installation|terminal)/,
     ALL_PRODUCTS,

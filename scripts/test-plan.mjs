@@ -1,5 +1,4 @@
 // Decides which suites run which test files.
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { root } from "./build.mjs";
@@ -27,16 +26,6 @@ export function hasVariants(file) {
       if (imported.startsWith("test/") && existsSync(join(root, imported))) modules.add(imported);
     }
   return modules.has("test/support/variants.ts");
-}
-
-/** Returns the paths that have changed since the branch left main. @type {(cwd?: string) => string[]} */
-export function changedPaths(cwd = root) {
-  const git = (...args) => execFileSync("git", args, { cwd, encoding: "utf8" }).split("\n").filter(Boolean);
-  const [main = "main"] = git("for-each-ref", "--format=%(refname)", "refs/remotes/origin/main");
-  // A stray file outside the project's folders would select the whole gate, although no test reads it.
-  const folders = git("ls-tree", "-d", "--name-only", "HEAD");
-  const untracked = git("ls-files", "--others", "--exclude-standard", "--", ...folders);
-  return [...git("diff", "--name-only", "--no-renames", "--merge-base", main), ...untracked];
 }
 
 /** Returns the names of the suites that cover a path, besides the quick ones. @type {(path: string) => string[]} */

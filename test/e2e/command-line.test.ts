@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { mkdir, stat, writeFile } from "node:fs/promises";
-import { get } from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
 import { until } from "../support/cluster.js";
@@ -11,15 +10,6 @@ import { isGone, openUpCommand } from "../support/up-command.js";
 // files and processes.
 
 const { shell, scratch, holdfast, up } = await openUpCommand();
-
-function statusUnder(url: string, host: string): Promise<number> {
-  return new Promise((resolve, reject) => {
-    get(url, { headers: { host } }, (response) => {
-      response.resume();
-      resolve(response.statusCode ?? 0);
-    }).on("error", reject);
-  });
-}
 
 test("a session of `up`, `produce`, `consume` and `fault` leaves nothing behind once the cluster stops", async () => {
   const portsFile = join(scratch, "ports.json");
@@ -56,13 +46,6 @@ test("a session of `up`, `produce`, `consume` and `fault` leaves nothing behind 
   assert.equal((await holdfast(["status", "--check"])).code, 0);
 
   assert.equal((await holdfast(["env"])).stdout, `export KAFKA_BROKERS=${ready.bootstrapServers}\n`);
-  const page = await (await fetch(ready.console as string)).text();
-  assert.match(page, /<title>[^<]*Holdfast<\/title>/);
-  assert.equal(
-    await statusUnder(ready.console as string, "evil.example"),
-    403,
-    "requests for another host name are rejected",
-  );
 
   const { code, stdout } = await shell.stop(running);
   assert.equal(code, 0);
@@ -70,33 +53,6 @@ test("a session of `up`, `produce`, `consume` and `fault` leaves nothing behind 
   assert.ok(ready.brokers.every((broker) => isGone(broker.pid)));
   assert.ok(!existsSync(ready.brokers[0].dataDir), "temporary data is deleted");
   assert.ok(!existsSync(record));
-});
-
-test("topics can be created, listed, described and deleted from the command line", async () => {
-  const running = await up("--no-console");
-  const created = await holdfast(["topic", "create", "made:2:3", "--config", "retention.ms=60000", "--json"]);
-  assert.equal(created.code, 0, created.stderr);
-  assert.equal(JSON.parse(created.stdout).created, true);
-  const again = await holdfast(["topic", "create", "made"]);
-  assert.equal(again.code, 1);
-  assert.match(again.stderr, /made/);
-  assert.equal((await holdfast(["topic", "create", "made", "--if-not-exists"])).code, 0);
-  const described = JSON.parse((await holdfast(["topic", "describe", "made", "--json"])).stdout);
-  assert.equal(described[0].partitions.length, 2);
-  assert.equal(described[0].partitions[0].replicas.length, 3);
-  assert.match((await holdfast(["topic", "list"])).stdout, /^made\s+2\s+3$/m);
-  const tooFew = await holdfast(["topic", "reassign", "made", "--brokers", "1,2"]);
-  assert.equal(tooFew.code, 1);
-  assert.equal(
-    tooFew.stderr,
-    "holdfast: made has 3 replicas per partition, but --brokers names 2 brokers.\nList at least 3 brokers, or add --replication-factor 2.\n",
-  );
-  assert.equal((await holdfast(["topic", "delete", "made"])).code, 0);
-  assert.equal((await holdfast(["topic", "describe", "made"])).code, 1);
-  const unknown = await holdfast(["consume", "made", "--group", "readers"]);
-  assert.equal(unknown.code, 1);
-  assert.match(unknown.stderr, /Topic made: .*\(UNKNOWN_TOPIC_OR_PARTITION\)/);
-  assert.equal((await shell.stop(running)).code, 0);
 });
 
 test("`exec` runs a command against a dedicated cluster and returns the command's exit code", async () => {

@@ -4,7 +4,8 @@ import { listed, repository, script } from "./ci-fixture.js";
 import { filesBelow } from "./source.js";
 
 const { SUITES, isLong, ownerOf, productsOf } = await import(script("suites.mjs"));
-const { changedPaths, isNamed, suitesCovering } = await import(script("test-plan.mjs"));
+const { changedPaths, pathsToFormat } = await import(script("changed-paths.mjs"));
+const { isNamed, suitesCovering } = await import(script("test-plan.mjs"));
 const files = ["src", "test"].flatMap((folder) => filesBelow(folder, /\.test\.ts$/));
 
 test("the gate plans every file, and the long ones last, in an order that its seed repeats", () => {
@@ -41,6 +42,20 @@ test("--changed finds committed, edited and new files, but no stray ones", (cont
   assert.deepEqual(changedPaths(cwd), [".ci/parts", "committed", "scripts/new"]);
 });
 
+test("formatting reads the changed files, or all if its rules have changed or main is missing", (context) => {
+  const { cwd, write, git, commit } = repository(context);
+  commit();
+  git("rm", "--quiet", "scripts/seeds.mjs");
+  write("scripts/größe.mjs", "");
+  assert.deepEqual(pathsToFormat(cwd), ["scripts/größe.mjs"]);
+  write("biome.json", "{}");
+  git("add", "biome.json");
+  assert.deepEqual(pathsToFormat(cwd), ["."]);
+  commit();
+  git("branch", "--move", "trunk");
+  assert.deepEqual(pathsToFormat(cwd), ["."]);
+});
+
 test("--changed runs the suites that cover a path: changed files first, and then the shortest", async () => {
   const paths = ["src/sim/world.ts", "test/browser/looks.ts", "test/e2e/up.slow.test.ts", "CHANGELOG.md", "new/folder"];
   assert.deepEqual(paths.map(suitesCovering), [["sim", "seeds"], ["browser"], ["e2e-slow"], [], ["gate"]]);
@@ -67,6 +82,7 @@ test("--changed selects some suites for each folder of the product, and not the 
 
 test("a simulator test needs no bundle, and a test of real brokers no pages", () => {
   assert.deepEqual(["test/sim/a.test.ts", "test/e2e/serve.test.ts"].map(productsOf), [[], ["bundles"]]);
+  assert.deepEqual(productsOf("test/e2e/command-line.topic.test.ts"), ["bundles"]);
   assert.ok(productsOf("test/browser/a.test.ts").includes("pages"));
 });
 
