@@ -1,7 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions, TlsOptions } from "node:tls";
 import type { NamedValues } from "../../core/config/listener-values.js";
-import { isAnchored } from "./key-stores/chains.js";
+import { asTrustAnchor, isAnchored } from "./key-stores/chains.js";
 import { readPem } from "./key-stores/pem.js";
 import { TlsSettingError } from "./tls-setting-error.js";
 
@@ -50,7 +50,7 @@ export function requireMutualTrust(before: TlsOptions, after: TlsOptions, listen
  */
 export function nextStep<T extends SecureContextOptions>(before: T, after: T): T {
   if (!trustsItself(before) || !trustsItself(after)) return after;
-  const ca = [...new Set([...anchorsIn(before), ...anchorsIn(after)].map(String))];
+  const ca = [...new Set([...anchorsIn(before), ...anchorsIn(after)].map(asTrustAnchor))];
   if (!isAnchored(chainIn(after), anchorsIn(before))) return { ...before, ca };
   return isAnchored(chainIn(before), anchorsIn(after)) ? after : { ...after, ca };
 }

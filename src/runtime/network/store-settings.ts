@@ -7,7 +7,7 @@ import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { readProblem } from "../process/config-files.js";
 import { wallMs } from "../time/real-time.js";
-import { chainOf } from "./key-stores/chains.js";
+import { asTrustAnchor, chainOf } from "./key-stores/chains.js";
 import { readJks } from "./key-stores/jks.js";
 import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-stores/key-store.js";
 import { readPem } from "./key-stores/pem.js";
@@ -67,7 +67,7 @@ export function trustOptions(values: NamedValues): SecureContextOptions {
   if (store === null) return {};
   requireCertificates(store, store.trusted);
   // As in Java, each certificate is a trust anchor, even without its own issuer.
-  return { ca: store.trusted.map(String), allowPartialTrustChain: true };
+  return { ca: store.trusted.map(asTrustAnchor), allowPartialTrustChain: true };
 }
 
 function openKeyStore(values: NamedValues): NamedStore | null {

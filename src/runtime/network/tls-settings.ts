@@ -20,7 +20,7 @@ export function secureContextOptions(values: NamedValues): SecureContextOptions 
     ...cipherOptions(values),
     ...versionOptions(values),
     // The system's configuration may prefer slow curves.
-    ecdhCurve: "X25519:P-256:P-384",
+    ecdhCurve: "X25519:P-256:P-384:P-521",
     honorCipherOrder: true,
     secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
   };
