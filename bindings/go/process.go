@@ -2,10 +2,12 @@ package holdfast
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"log"
 	"os"
 	"os/exec"
 	"strings"
@@ -17,6 +19,7 @@ import (
 const (
 	protocolVersion = 1
 	maxLogBytes     = 4096
+	warningPrefix   = "holdfast: warning: "
 )
 
 // Error is a failed call.
@@ -149,7 +152,7 @@ func (p *process) close() {
 	<-p.ended
 }
 
-// logTail keeps the end of the child's log.
+// logTail keeps the end of the child's log, and prints its warnings about clients.
 type logTail struct {
 	mutex sync.Mutex
 	text  []byte
@@ -158,7 +161,13 @@ type logTail struct {
 func (l *logTail) Write(more []byte) (int, error) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
+	unfinished := bytes.LastIndexByte(l.text, '\n') + 1
 	l.text = append(l.text, more...)
+	for _, line := range strings.SplitAfter(string(l.text[unfinished:]), "\n") {
+		if strings.HasPrefix(line, warningPrefix) && strings.HasSuffix(line, "\n") {
+			log.Print(line)
+		}
+	}
 	l.text = l.text[max(0, len(l.text)-maxLogBytes):]
 	return len(more), nil
 }

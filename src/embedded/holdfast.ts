@@ -5,6 +5,7 @@ import type { Explanation } from "../admin/reports.js";
 import type { ChaosOptions } from "../chaos/options.js";
 import type { ChaosReport } from "../chaos/report.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
+import { watchClientReports } from "../cluster/client-reports.js";
 import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
 import type { PowerLoss } from "../cluster/faults/power-losses.js";
 import { clientPortOf } from "../cluster/plan.js";
@@ -22,6 +23,7 @@ import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from 
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
 import { createFaultHandle, type Fault, type FaultSpec, resolveFault, toClusterFaults } from "./faults.js";
 import type { Hold, HoldSpec } from "./holds.js";
+import { CLIENT_WARNING } from "./lifecycle/client-warnings.js";
 import { ClusterWaits } from "./lifecycle/cluster-waits.js";
 import { LazyAdmin } from "./lifecycle/lazy-admin.js";
 import { RestoreQueue } from "./lifecycle/restore-queue.js";
@@ -66,7 +68,10 @@ export class Holdfast implements AsyncDisposable {
   readonly clusterId: string;
   /** TLS and login settings of the user "admin", if the `secure` option is set. */
   readonly clientSettings?: ClientSettings;
-  /** Problems that did not prevent the start, such as a misspelt property. Each is also a process warning. */
+  /**
+   * Problems that did not prevent the start, such as a misspelt property, and then clients that are too old. Each is
+   * also a process warning.
+   */
   readonly warnings: string[] = [];
   readonly #cluster: LocalOrInProcessCluster;
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
@@ -86,6 +91,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #holds = new Set<Hold>();
   readonly #admin: LazyAdmin;
   readonly #waits: ClusterWaits;
+  #endReports = (): void => undefined;
   #cancelReminder = (): void => undefined;
   #stopping: Promise<void> | null = null;
 
@@ -244,6 +250,7 @@ export class Holdfast implements AsyncDisposable {
         await cluster.#admin.close();
         throw error;
       }
+      cluster.#endReports = watchClientReports(running.brokers, (text) => cluster.#warn(text, CLIENT_WARNING));
       cluster.#cancelReminder = remindToStop(cluster.bootstrapServers);
       return cluster;
     } catch (error) {
@@ -642,6 +649,7 @@ export class Holdfast implements AsyncDisposable {
   async #stop({ keepData }: { keepData?: boolean }): Promise<void> {
     const { dataDir } = this.#options;
     this.#cancelReminder();
+    this.#endReports();
     await this.#endHolds();
     await this.#log.close();
     this.#views.close();
@@ -657,9 +665,9 @@ export class Holdfast implements AsyncDisposable {
     }
   }
 
-  #warn(text: string): void {
+  #warn(text: string, code?: string): void {
     this.warnings.push(text);
-    process.emitWarning(text);
+    process.emitWarning(text, code === undefined ? {} : { code });
   }
 
   async #endHolds(): Promise<void> {

@@ -6,6 +6,7 @@ import { after, before, test } from "node:test";
 import { CommandLine } from "../support/command-line.js";
 import { MAIN } from "../support/main-process.js";
 import { freePorts } from "../support/node-group.js";
+import { OLD_CLIENT_PROGRAM } from "../support/old-client.js";
 
 let cli: CommandLine;
 before(async () => {
@@ -170,4 +171,14 @@ test("`exec --compose` keeps clusters apart, and applies logins and ACLs", async
     .ended;
   assert.equal(code, 0, stderr);
   assert.match(stdout, /^copies .*\ncopies denied orders\n$/ms);
+});
+
+test("`exec` and `status` name a client that is too old, its request and the way out", async () => {
+  const program = `child_process.execFileSync(process.execPath, [process.argv[1], "19", "0"]);
+    child_process.execSync("holdfast status", { stdio: "inherit" });`;
+  const command = [process.execPath, "-e", program, OLD_CLIENT_PROGRAM];
+  const { code, stdout, stderr } = await cli.start(["exec", "--brokers", "1", "--", ...command]).ended;
+  assert.equal(code, 0, stderr);
+  for (const text of [stdout, stderr])
+    assert.match(text.replace(/\s+/g, " "), /ruby-kafka.* version 0 of CreateTopics.*Upgrade the client/);
 });

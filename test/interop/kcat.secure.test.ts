@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { banner } from "../../src/cli/launch/banner.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { Holdfast } from "../../src/index.js";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { kcat } from "../support/kcat.js";
 import { printedSettings } from "../support/printed-settings.js";
@@ -41,4 +42,14 @@ test("a client cannot connect with a wrong password, with an unknown CA or witho
   await assert.rejects(attempt("sasl.password=wrong"), /Authentication failed|authentication/i);
   await assert.rejects(attempt("ssl.ca.location=/etc/ssl/certs/ca-certificates.crt"), /certificate verify failed/);
   await assert.rejects(attempt("security.protocol=PLAINTEXT"), /Failed to acquire metadata/);
+});
+
+test("librdkafka logs in with SCRAM to a stand-in for Kafka 3, whatever its version", async (context) => {
+  const kafkaConfig = { listeners: "SASL_PLAINTEXT://:9092", "sasl.enabled.mechanisms": "SCRAM-SHA-256" };
+  const container = { image: "confluentinc/cp-kafka:7.9.0", users: { shop: "example" } };
+  const standIn = await Holdfast.start({ brokers: 1, kafkaConfig, container });
+  context.after(() => standIn.stop());
+  const login = ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=SCRAM-SHA-256", "sasl.username=shop"];
+  const options = [...login, "sasl.password=example"].flatMap((setting) => ["-X", setting]);
+  assert.match((await kcat(["-L", "-m", "30", "-b", standIn.bootstrapServers, ...options])).join(), /1 brokers/);
 });

@@ -6,7 +6,6 @@ import kafkajs from "kafkajs";
 import { pause } from "../../src/admin/readiness.js";
 import { ALLOWED_URLS } from "../../src/cluster/security/oauth-clients.js";
 import { formatProperties } from "../../src/core/config/properties.js";
-import { engine } from "../support/cluster.js";
 import { KafkaTools } from "../support/java.js";
 import { testOAuthClients } from "../support/oauth-tests.js";
 
@@ -33,7 +32,7 @@ testOAuthClients(
     {
       name: "kafkajs",
       // kafkajs takes the broker's error for success, and then sends a request that is not allowed yet.
-      rejection: engine === "kafka" ? /not valid given the current SASL state/ : /Closed connection|Connection error/,
+      rejection: /not valid given the current SASL state/,
       async produce({ bootstrapServers, kafkajs: login }, topic, count, pauseMs) {
         const producer = new kafkajs.Kafka({
           ...{

@@ -4,7 +4,8 @@ import { counted } from "../../core/base/text.js";
 import { AclResource } from "../../core/metadata/acls.js";
 import { Apis } from "../../core/protocol/apis.js";
 import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
-import type { FailureCause } from "../../core/server/applications/failure-series.js";
+import { type FailureCause, identityOf } from "../../core/server/applications/failure-series.js";
+import { describeOutdatedClient, OUTDATED_CLIENT_ADVICE } from "../../core/server/applications/outdated-clients.js";
 import { Failure } from "../../runtime/failure.js";
 import type { Admin } from "../admin.js";
 import { type ApplicationIncident, plain } from "./incident.js";
@@ -35,7 +36,7 @@ export async function fetchApplicationReports(admin: Admin): Promise<Map<number,
 export function failureIncidents(reports: Iterable<BrokerReport | null>, nowMs: number): ApplicationIncident[] {
   const merged = new Map<string, Counted>();
   for (const each of [...reports].flatMap((report) => report?.failures ?? [])) {
-    const id = [each.cause, each.user || each.host, each.resourceType, each.resource].join(" ");
+    const id = identityOf(each).join(" ");
     const known = merged.get(id) ?? { ...each, count: 0 };
     const sums = { count: known.count + each.count, lastedMs: Math.max(known.lastedMs, each.lastedMs) };
     merged.set(id, { ...(known.subject === "Describe" ? each : known), ...sums });
@@ -113,6 +114,11 @@ const TEXTS: Readonly<
     subject === "GROUP_MAX_SIZE_REACHED"
       ? "Run fewer members, or raise the limit. If a heap is full, `holdfast status` says what to clean up."
       : "Give all members a common assignor, an allowed session timeout, and each its own `group.instance.id`.",
+  ],
+  "outdated-client": ({ who, subject }) => [
+    `${who} is too old`,
+    describeOutdatedClient(who, subject),
+    OUTDATED_CLIENT_ADVICE,
   ],
 };
 

@@ -19,7 +19,9 @@ The end of the input stops all clusters. docs/guide/control.md lists the methods
 
 async function serve(): Promise<void> {
   const { ControlSession } = await import("../../embedded/control/session.js");
-  const { stdin, stdout } = process;
+  const { forwardClientWarnings } = await import("../../embedded/lifecycle/client-warnings.js");
+  const { stdin, stdout, stderr } = process;
+  forwardClientWarnings((line) => stderr.write(line));
   const session = new ControlSession((line) => stdout.write(`${line}\n`));
   stdin.setEncoding("utf8").on("data", (chunk: string) => void session.push(chunk));
   await new Promise<unknown>((end) => {

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { clusterDefaults } from "../../cluster/cluster-defaults.js";
 import { listenersFromAdvertised } from "../../core/config/environment.js";
 import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.js";
+import { AS_KAFKA_3, OLD_LOGINS } from "../../embedded/switching/kafka-defaults.js";
 import { DEFAULT_DATA_DIRECTORY } from "./data-volume.js";
 
 const CONTROLLER_PORT = 29093;
@@ -42,6 +43,9 @@ export function containerProperties(
     return all.get(name) as string;
   };
   if (!given.has("log.dir")) withDefault("log.dirs", dataDirectory);
+  // Only ZooKeeper shows which release this image replaces. Without it, old logins still cost nothing.
+  const hasZooKeeper = given.has("zookeeper.connect") && !given.has("process.roles");
+  for (const [name, value] of Object.entries(hasZooKeeper ? AS_KAFKA_3 : OLD_LOGINS)) withDefault(name, value);
   // Older compose files name the address with configs that Apache Kafka 3.0 removed.
   const host = given.get("advertised.host.name");
   if (host) withDefault("advertised.listeners", `PLAINTEXT://${host}:${given.get("advertised.port") ?? 9092}`);

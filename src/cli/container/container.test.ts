@@ -6,6 +6,8 @@ import { newClusterId } from "./container-cluster-id.js";
 import { containerProperties } from "./container-properties.js";
 import { takeSeed } from "./container-seed.js";
 
+const OLD_NONCE = "holdfast.scram.legacy.nonce.enable";
+
 function configWith(given: Record<string, string>): NodeConfig {
   return nodeConfigOf({ ...given, ...Object.fromEntries(containerProperties(new Map(Object.entries(given)))) });
 }
@@ -27,7 +29,18 @@ test("a container without a quorum is its own controller, on a port that its lis
 
 test("a container of a larger cluster keeps Kafka's replication defaults and gets no quorum of its own", () => {
   for (const name of ["controller.quorum.voters", "controller.quorum.bootstrap.servers", "process.roles"])
-    assert.deepEqual([...containerProperties(new Map([[name, "broker"]])).keys()], ["log.dirs"]);
+    assert.deepEqual([...containerProperties(new Map([[name, "broker"]])).keys()], ["log.dirs", OLD_NONCE]);
+});
+
+test("the image accepts old SCRAM logins, and with ZooKeeper's variables has the defaults of Kafka 3", () => {
+  const valuesWith = (given: Record<string, string>) => {
+    const config = configWith(given);
+    const allowsAnyTime = config.number("log.message.timestamp.after.max.ms") > 2 ** 52;
+    return [config.boolean(OLD_NONCE), config.number("holdfast.offsets.record.version"), allowsAnyTime];
+  };
+  assert.deepEqual(valuesWith({}), [true, 4, false]);
+  assert.deepEqual(valuesWith({ "zookeeper.connect": "zk:2181" }), [true, 3, true]);
+  assert.deepEqual(valuesWith({ [OLD_NONCE]: "false" }), [false, 4, false]);
 });
 
 test("the only voter has internal topics with one replica, unless a property expects other brokers", () => {

@@ -187,7 +187,7 @@ export function checkDefaults(
 export function checkScramClients(metadataVersion: number, usesScram: boolean): MoveFinding[] {
   if (!usesScram || !metadataVersionName(metadataVersion)?.startsWith("3.")) return [];
   const detail = "Clients on librdkafka before 2.6.1, such as many builds of kcat, could no longer log in with SCRAM.";
-  return [finding("warning", "access", detail, "Apache Kafka 4 rejects them too. Upgrade them first, or use PLAIN.")];
+  return [finding("warning", "access", detail, "Upgrade them first, or set holdfast.scram.legacy.nonce.enable=true.")];
 }
 
 export function checkFeatures(features: FeaturesImage): MoveFinding {

@@ -151,7 +151,10 @@ function checkMetadata(config: NodeConfig, image: MetadataImage, otherLosses: re
     checkFeatures(features),
     ...checkProtection(config, image, otherLosses),
     ...checkOwnAccess(config, image),
-    ...checkScramClients(features.metadataVersion, image.scram.size > 0),
+    ...checkScramClients(
+      features.metadataVersion,
+      image.scram.size > 0 && !config.boolean("holdfast.scram.legacy.nonce.enable"),
+    ),
     ...checkDynamicConfigs(overrides, config),
     ...checkDefaults(kafkaDefaults(features.metadataVersion), overrides, config, cluster.brokers.size),
     ...ofResources,

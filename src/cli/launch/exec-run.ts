@@ -2,6 +2,7 @@ import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
 import { parseAssignments } from "../../admin/topics/assignments.js";
+import { watchClientReports } from "../../cluster/client-reports.js";
 import { Guardian } from "../../cluster/guardian.js";
 import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
@@ -53,6 +54,7 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
     const cluster = await startCluster(own, options.inProcess === true, stop);
     const guardian = cluster instanceof LocalCluster ? cluster.guardian : new Guardian();
     cleanUp.push(() => cluster.stopNow().then(() => guardian.close()));
+    cleanUp.push(watchClientReports(cluster.brokers, note));
     const registryUrls = await serveRegistry(cluster, cleanUp, own.registryPort);
     await own.seed?.applyTo(cluster, registryUrls.join(), note);
     const consoleUrl = await startConsole(cluster, cleanUp, options, registryUrls, port);

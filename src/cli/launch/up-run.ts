@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
+import { watchClientReports } from "../../cluster/client-reports.js";
 import { Guardian } from "../../cluster/guardian.js";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
 import { retryOnOtherPorts } from "../../cluster/port-race.js";
@@ -53,7 +54,7 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
   const processes = options.inProcess ? null : await LocalCluster.launch(shape, observer, stop.cancel);
   const cluster = processes ?? (await (await import("./start-in-process.js")).startInProcess(shape, "preferred", stop));
   const guardian = processes?.guardian ?? new Guardian();
-  const cleanUp: (() => Promise<void> | void)[] = [];
+  const cleanUp: (() => Promise<void> | void)[] = [watchClientReports(cluster.brokers, note)];
   stop.onSecondRequest = () => void cluster.stopNow().then(() => process.exit(1));
   try {
     const needsPort = options.registryPort !== undefined || options.inProcess;

@@ -48,7 +48,7 @@ import { GatedDisk, GatedLoop, GatedSecrets, GatedTimers, GatedWorker } from "./
 import { GatedRegistry } from "./gated-registry.js";
 import { MemoryNetwork } from "./memory-network.js";
 import { ProcessGate } from "./process-gate.js";
-import { RecentLines } from "./recent-lines.js";
+import { RecentLines, type WarningListener } from "./recent-lines.js";
 
 const CATCH_UP_POLL_MS = 10;
 const CATCH_UP_ATTEMPTS = 1500;
@@ -100,6 +100,8 @@ export class InProcessBroker implements RunningBroker {
   /** Events of the broker, across restarts. */
   readonly events = new EventFeed();
   readonly stateListeners: RunningBroker["stateListeners"] = new Set();
+  /** Listeners for the warnings in the broker's log, across restarts. */
+  readonly warningListeners: Set<WarningListener> = new Set();
   state: BrokerState = "stopped";
   node: HoldfastNode | null = null;
   /** Reason why the broker stopped unexpectedly; "" if it did not, or has been restarted. */
@@ -169,7 +171,9 @@ export class InProcessBroker implements RunningBroker {
     const { network, tlsStores } = networkOf(result.config, shared);
     const audit = AuditFile.open(result.config);
     if (typeof audit === "string") throw new Failure(audit, "", ExitCode.usage);
-    this.recentLines = new RecentLines();
+    this.recentLines = new RecentLines((message, fields) => {
+      for (const listener of this.warningListeners) listener(message, fields);
+    });
     const gate = new ProcessGate((error) => this.handleFailure(gate, `uncaught error: ${formatStack(error)}`));
     const volatileDisk = new VolatileDisk(options.disk, options.powerLosses());
     const logger = this.recentLines.child({ broker: this.plan.id });

@@ -2,6 +2,8 @@ import type { LogFields, Logger } from "../../core/ports/index.js";
 
 const MAX_LINES = 200;
 
+export type WarningListener = (message: string, fields?: LogFields) => void;
+
 /**
  * Logger for an in-process broker. Keeps the most recent lines for error messages, and prints
  * nothing.
@@ -9,8 +11,10 @@ const MAX_LINES = 200;
 export class RecentLines implements Logger {
   private readonly lines: string[];
   private readonly ownFields: LogFields;
+  private readonly onWarning: WarningListener;
 
-  constructor(lines: string[] = [], ownFields: LogFields = {}) {
+  constructor(onWarning: WarningListener = () => undefined, lines: string[] = [], ownFields: LogFields = {}) {
+    this.onWarning = onWarning;
     this.lines = lines;
     this.ownFields = ownFields;
   }
@@ -28,6 +32,7 @@ export class RecentLines implements Logger {
 
   warn(message: string, fields?: LogFields): void {
     this.add("warn", message, fields);
+    this.onWarning(message, fields);
   }
 
   error(message: string, fields?: LogFields): void {
@@ -35,7 +40,7 @@ export class RecentLines implements Logger {
   }
 
   child(fields: LogFields): Logger {
-    return new RecentLines(this.lines, { ...this.ownFields, ...fields });
+    return new RecentLines(this.onWarning, this.lines, { ...this.ownFields, ...fields });
   }
 
   private add(level: string, message: string, fields?: LogFields): void {

@@ -8,11 +8,9 @@ import { ClassicMember } from "./classic/member.js";
 import type { CommittedOffset } from "./offsets/table.js";
 
 const GROUP_METADATA_VERSION = 3;
-/**
- * Version used for offset records that have no expiry time. Only version 1 can store an expiry
- * time.
- */
-const OFFSET_VERSION = 4;
+/** The first version of an offset record that has the topic's id. */
+const TOPIC_ID_OFFSET_VERSION = 4;
+/** The only version of an offset record that has an expiry time. */
 const EXPIRING_OFFSET_VERSION = 1;
 
 /**
@@ -92,8 +90,9 @@ export function offsetRecord(
   topic: string,
   partition: number,
   committed: CommittedOffset,
+  usualVersion: number = TOPIC_ID_OFFSET_VERSION,
 ): CoordinatorRecord {
-  const version = committed.expireTimestampMs >= 0 ? EXPIRING_OFFSET_VERSION : OFFSET_VERSION;
+  const version = committed.expireTimestampMs >= 0 ? EXPIRING_OFFSET_VERSION : usualVersion;
   return record(GroupRecords.OffsetCommit, { group: groupId, topic, partition }, version, {
     offset: committed.offset,
     leaderEpoch: committed.leaderEpoch,

@@ -9,6 +9,7 @@ export interface GroupSettings {
   readonly maxSize: number;
   /** Maximum length of the metadata in a committed offset, in characters. */
   readonly maxOffsetMetadataLength: number;
+  readonly offsetRecordVersion: number;
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckMs: number;
   readonly commitTimeoutMs: number;
@@ -40,6 +41,7 @@ export function coordinatorSettings(config: NodeConfig): GroupSettings {
     initialRebalanceDelayMs: config.number("group.initial.rebalance.delay.ms"),
     maxSize: config.number("group.max.size"),
     maxOffsetMetadataLength: config.number("offset.metadata.max.bytes"),
+    offsetRecordVersion: config.number("holdfast.offsets.record.version"),
     offsetsRetentionMs: config.number("offsets.retention.minutes") * 60_000,
     offsetsRetentionCheckMs: config.number("offsets.retention.check.interval.ms"),
     commitTimeoutMs: config.number("offsets.commit.timeout.ms"),

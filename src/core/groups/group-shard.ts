@@ -268,7 +268,7 @@ export class GroupShard implements CoordinatorShard, GroupHost {
   }
 
   commit(request: CommitRequest, results: CommitTopicResult[]): CoordinatorResult {
-    return commitOffsets(request, this.settings.maxOffsetMetadataLength, this.nowMs, results);
+    return commitOffsets(request, this.settings, this.nowMs, results);
   }
 
   /**

@@ -92,7 +92,9 @@ export function decodeRequestHeader(bytes: Uint8Array): DecodedRequestHeader {
   const apiVersion = readInt16(bytes, 2);
   const api = requireApi(apiKey);
   if (apiVersion < api.minVersion || apiVersion > api.maxVersion) {
-    return { apiKey, apiVersion, correlationId: readInt32(bytes, 4), clientId: null, bodyAt: bytes.length };
+    // Every version that Kafka has removed had version 1 of the header.
+    const clientId = apiVersion >= 0 && apiVersion < api.minVersion ? decode(RequestHeader, 1, bytes).clientId : null;
+    return { apiKey, apiVersion, correlationId: readInt32(bytes, 4), clientId, bodyAt: bytes.length };
   }
   const { correlationId, clientId, stamp } = decode(RequestHeader, api.requestHeaderVersion(apiVersion), bytes);
   const bodyAt = position.at;

@@ -10,6 +10,8 @@ export interface Authentication {
   readonly isComplete: boolean;
   /** The latest SASL mechanism and user name that the client has given; absent without SASL. */
   readonly claim?: { readonly mechanism: string | null; readonly user: string };
+  /** Whether the client has chosen a SASL mechanism, and has not finished its exchange. */
+  readonly isExchanging?: boolean;
   /** Time by which the client must have authenticated, in ms on the monotonic clock. */
   readonly deadlineMs: number;
   /**

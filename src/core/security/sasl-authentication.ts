@@ -47,6 +47,10 @@ export class SaslAuthentication implements Authentication {
     return { mechanism: this.mechanism?.name ?? null, user };
   }
 
+  get isExchanging(): boolean {
+    return this.exchange !== null;
+  }
+
   allows(apiKey: number, nowMs: number): boolean {
     if (this.exchange !== null) return apiKey === Apis.SaslAuthenticate.key && !this.isPreparing;
     if (apiKey === Apis.SaslHandshake.key) return true;

@@ -19,6 +19,9 @@ import { ClientQuotas } from "./quotas/client-quotas.js";
 import { StopChecks } from "./stopping/stop-checks.js";
 import { ClientTelemetry } from "./telemetry/client-telemetry.js";
 
+/** An outdated client gets one line for each kind of request, and may use all of them at once. */
+const MAX_REPORT_LINES = 50;
+
 /** Services shared by all handlers on a node. */
 export class FrontServices {
   readonly metrics = new ServerMetrics();
@@ -59,7 +62,8 @@ export class FrontServices {
     this.producerIds = producerIds;
     this.loggers = loggers;
     const [eventMs, scale] = [config.number("holdfast.health.event.ms"), heapPartScale("applications", config.memory)];
-    this.clientFailures = new ClientFailures(ports.clock, eventMs, scale);
+    const reports = new RateLimitedLogger(ports.clock, ports.logger.child({ component: "server" }), MAX_REPORT_LINES);
+    this.clientFailures = new ClientFailures(ports.clock, reports, eventMs, scale);
     this.groupWatch = new GroupWatch(ports.clock, eventMs, scale);
     this.stopChecks = new StopChecks(ports, config, channel);
     this.quotas = new ClientQuotas(ports.clock, config);

@@ -1,7 +1,9 @@
 // The three threads between a test and its brokers. The test and the brokers may block, so each has a thread that
 // relays its messages: a worker in the test's process, and the main thread of the child.
 import { type ChildProcess, fork } from "node:child_process";
+import { writeSync } from "node:fs";
 import { isMainThread, MessageChannel, Worker, workerData } from "node:worker_threads";
+import { forwardClientWarnings } from "../lifecycle/client-warnings.js";
 import type { LinkEnd, LinkMessage } from "./object-link.js";
 
 function deliver({ port, counter }: LinkEnd, message: LinkMessage): void {
@@ -38,9 +40,26 @@ function runChild(): void {
   process.on("SIGINT", () => undefined);
 }
 
+/** A worker's `process.stderr` writes later, which is too late if the test ends. */
+function writeError(line: string): void {
+  try {
+    writeSync(2, line);
+  } catch {
+    // The pipe is full, so the line has to wait.
+    process.stderr.write(line);
+  }
+}
+
 async function runBrokers(end: LinkEnd): Promise<void> {
   const [{ Holdfast }, { ObjectLink }] = await Promise.all([import("../holdfast.js"), import("./object-link.js")]);
-  new ObjectLink(end, (options) => Holdfast.start(options));
+  // The test may be blocked, or end without stopping its cluster, so the line goes straight to its standard error.
+  forwardClientWarnings(writeError);
+  new ObjectLink(end, async (options) => {
+    const cluster = await Holdfast.start(options);
+    // The link copies a field once, but calls a getter each time.
+    const { warnings } = cluster;
+    return Object.defineProperty(cluster, "warnings", { get: () => warnings });
+  });
 }
 
 if (isMainThread) runChild();

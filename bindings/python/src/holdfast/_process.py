@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import logging
 import os
 import shutil
 import threading
@@ -18,6 +19,7 @@ from ._errors import HoldfastError, error_for
 
 PROTOCOL = 1
 LOG_LINES = 20
+WARNING = b"holdfast: warning: "
 
 
 def command() -> list[str]:
@@ -93,6 +95,8 @@ class Process:
         with stream:
             for line in stream:
                 self._log.append(line)
+                if line.startswith(WARNING):
+                    logging.getLogger("holdfast").warning(line[len(WARNING) :].decode(errors="replace").strip())
 
     def _read(self, stream: IO[bytes]) -> None:
         with stream:

@@ -245,6 +245,19 @@ export const brokerNode = [
     "medium",
     "Whether to expose the races that applications meet on Apache Kafka: no request waits for a new topic, a coordinator, another broker or transaction markers, and brokers apply admin changes 200 to 400 ms late. For tests only.",
   ),
+  boolean(
+    "holdfast.scram.legacy.nonce.enable",
+    false,
+    "low",
+    "Whether to accept the SCRAM login of librdkafka before 2.6.1, which repeats its own nonce before the broker's. Apache Kafka 3 accepts it, and Apache Kafka 4 does not. The image and the stand-ins for Apache Kafka 3 turn this on.",
+  ),
+  int(
+    "holdfast.offsets.record.version",
+    4,
+    "low",
+    "Version of the committed offsets in __consumer_offsets. Apache Kafka 2.1 to 4.0 write 3, and older lag monitors cannot read 4. Only version 4 has the topic's id, which tells a topic from an earlier one with the same name.",
+    { min: 3, max: 4 },
+  ),
   int(
     "holdfast.decompressed.batch.max.bytes",
     268435456,

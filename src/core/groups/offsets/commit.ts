@@ -4,6 +4,7 @@ import { type CoordinatorRecord, type CoordinatorResult, resultOf } from "../../
 import { ErrorCode } from "../../protocol/errors.js";
 import { offsetRecord, offsetTombstone } from "../group-records.js";
 import type { CommitRequest, CommitTopicResult } from "../group-request.js";
+import type { GroupSettings } from "../group-settings.js";
 import type { GroupOffsets } from "./group-offsets.js";
 
 /**
@@ -11,7 +12,7 @@ import type { GroupOffsets } from "./group-offsets.js";
  */
 export function commitOffsets(
   request: CommitRequest,
-  metadataMax: number,
+  { maxOffsetMetadataLength: metadataMax, offsetRecordVersion }: GroupSettings,
   nowMs: number,
   results: CommitTopicResult[],
 ): CoordinatorResult {
@@ -40,7 +41,7 @@ export function commitOffsets(
         expireTimestampMs,
         topicId,
       };
-      records.push(offsetRecord(request.groupId, name, partitionIndex, committed));
+      records.push(offsetRecord(request.groupId, name, partitionIndex, committed, offsetRecordVersion));
     }
   }
   return resultOf(records);

@@ -72,8 +72,7 @@ for (const mechanism of SCRAM_MECHANISMS) {
     const { hash } = mechanism;
     const credential = await credentialOf(mechanism, "x");
     const clientKey = deriveClientKey(secrets, hash, await saltedPasswordOf(mechanism, "x"));
-    const loginWith = (change: (nonce: string) => string): string | null => {
-      const server = serverOf(credential);
+    const loginWith = (change: (nonce: string) => string, server = serverOf(credential)): string | null => {
       const clientFirst = "n=al=3Di=2Cce,r=abc";
       const serverFirst = Buffer.from(server.evaluate(textBytes(`n,,${clientFirst}`))).toString();
       const withoutProof = `c=biws,r=${change(serverFirst.slice(2, serverFirst.indexOf(",")))}`;
@@ -83,9 +82,17 @@ for (const mechanism of SCRAM_MECHANISMS) {
       return server.user;
     };
     assert.equal(loginWith(String), "al=i,ce");
-    for (const change of [() => "abc", (nonce: string) => `abc${nonce}`, (nonce: string) => `${nonce}x`]) {
+    const lenient = (known = credential) => new ScramServer(mechanism, ports, () => known, SALT, null, true);
+    for (const change of [() => "abc", (nonce: string) => `x${nonce}`, (nonce: string) => `${nonce}x`]) {
       assert.throws(() => loginWith(change), /invalid credentials/);
+      assert.throws(() => loginWith(change, lenient()), /invalid credentials/);
     }
+    const repeated = (nonce: string): string => `abc${nonce}`;
+    assert.equal(loginWith(repeated, lenient()), "al=i,ce");
+    assert.throws(() => loginWith(repeated), /librdkafka before 2\.6\.1.*holdfast\.scram\.legacy\.nonce\.enable/);
+    const other = await credentialOf(mechanism, "y");
+    for (const server of [serverOf(other), lenient(other)])
+      assert.throws(() => loginWith(repeated, server), /invalid credentials/);
   });
 
   test(`${mechanism.name}: a client may not act as another user`, async () => {

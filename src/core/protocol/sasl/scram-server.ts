@@ -35,6 +35,8 @@ const NO_BINDING = "biws";
 const NONCE_BYTES = 24;
 const SALT_BYTES = 24;
 const INVALID = "Authentication failed during authentication due to invalid credentials with SASL mechanism ";
+const LEGACY_NONCE =
+  "Authentication failed: the password is right, but the client repeats its nonce, like librdkafka before 2.6.1. Upgrade the client, or set holdfast.scram.legacy.nonce.enable=true on the brokers";
 
 /** Authenticates a client with SCRAM. The server never receives the password. */
 export class ScramServer implements SaslServer {
@@ -47,8 +49,10 @@ export class ScramServer implements SaslServer {
   /** Secret from which the salts for unknown users are derived. */
   private readonly saltKey: Uint8Array;
   private readonly tokens: TokenLogins | null;
+  private readonly acceptsLegacyNonce: boolean;
   claimedUser = "";
   private credential: ScramCredential | null = null;
+  private clientNonce = "";
   private nonce = "";
   private firstMessages = "";
   private channelBinding: string = NO_BINDING;
@@ -59,7 +63,9 @@ export class ScramServer implements SaslServer {
     find: FindCredential,
     saltKey: Uint8Array,
     tokens: TokenLogins | null = null,
+    acceptsLegacyNonce = false,
   ) {
+    this.acceptsLegacyNonce = acceptsLegacyNonce;
     this.mechanism = mechanism;
     this.ports = ports;
     this.find = find;
@@ -100,6 +106,7 @@ export class ScramServer implements SaslServer {
     if (authorizationId !== "") this.channelBinding = toBase64(textBytes(`n,a=${authorizationId},`));
     this.usesToken = TOKEN_EXTENSION.test(bare);
     if (!this.usesToken) this.credential = this.find(this.mechanism, user);
+    this.clientNonce = clientNonce;
     this.nonce = `${clientNonce}${this.newNonce()}`;
     // An unknown user gets a stable salt too, so that the response does not reveal which users
     // exist.
@@ -123,15 +130,18 @@ export class ScramServer implements SaslServer {
     const isProofComplete = proof !== null && proof.length === signature.length;
     const clientKey = signature.map((byte, at) => byte ^ (isProofComplete ? proof[at] : 0));
     const isProofValid = constantTimeEquals(secrets.hash(hash, clientKey), keys.storedKey);
+    // The proof covers the broker's nonce in either form, so neither can be replayed.
+    const isLegacyNonce = nonce === `${this.clientNonce}${this.nonce}`;
     if (
       !isProofValid ||
       !isProofComplete ||
       this.credential === null ||
-      nonce !== this.nonce ||
+      (nonce !== this.nonce && !isLegacyNonce) ||
       binding !== this.channelBinding
     ) {
       throw new SaslFailure(`${INVALID}${name}`);
     }
+    if (isLegacyNonce && !this.acceptsLegacyNonce) throw new SaslFailure(LEGACY_NONCE);
     // The token may have been removed or renewed since the first message.
     const owner = this.usesToken ? this.tokens?.findOwner(this.claimedUser) : null;
     if (this.usesToken && !owner) throw new SaslFailure(`${INVALID}${name}`);

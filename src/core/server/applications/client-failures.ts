@@ -1,4 +1,5 @@
 import { AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
+import type { Clock, LogFields } from "../../ports/index.js";
 import { type ApiName, Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
 import type { AuthorizedClient } from "../../security/authorizer.js";
@@ -6,9 +7,16 @@ import type { Rule } from "../../security/authorizer-rules.js";
 import { principalText } from "../../security/principal.js";
 import { OWN_CLIENT } from "../clients/own-requests.js";
 import type { Request } from "../front/request.js";
-import { type FailureCause, FailureSeries } from "./failure-series.js";
+import { clip, type FailureCause, FailureSeries } from "./failure-series.js";
+import { describeOutdatedClient, OUTDATED_CLIENT_ADVICE, OUTDATED_CLIENT_MESSAGE } from "./outdated-clients.js";
 
 type Sender = { readonly caller: AuthorizedClient } & Partial<Pick<Request, "api" | "clientId">>;
+
+interface ReportLog {
+  warn(message: string, fields: LogFields): void;
+}
+
+const CLUSTER = { resourceType: AclResource.cluster, resource: CLUSTER_NAME };
 
 /** The APIs without which an application's records do not flow. Administration is left to the audit log. */
 const TRAFFIC: ReadonlySet<string> = new Set<ApiName>([
@@ -57,6 +65,24 @@ const CAUSES: ReadonlyMap<number, FailureCause> = new Map([
 
 /** Decides which failures are an application's own, and counts them. */
 export class ClientFailures extends FailureSeries {
+  private readonly logger: ReportLog;
+
+  constructor(clock: Clock, logger: ReportLog, eventMs: number, scale: number) {
+    super(clock, eventMs, scale);
+    this.logger = logger;
+  }
+
+  /** `request` names what the client has sent, such as "version 1 of Produce". */
+  onOutdated({ caller, clientId: id }: Sender, request: string): void {
+    const { host, principal } = caller;
+    const [user, clientId] = [principalText(principal), id ?? ""];
+    const failure = { ...CLUSTER, user, host, clientId, subject: request, detail: "" };
+    if (!this.add({ ...failure, cause: "outdated-client" })) return;
+    const who = clientId === "" ? "A client" : `Client ${JSON.stringify(clip(clientId))}`;
+    const report = `${describeOutdatedClient(`${who} at ${host}`, request)} ${OUTDATED_CLIENT_ADVICE}`;
+    this.logger.warn(OUTDATED_CLIENT_MESSAGE, { report });
+  }
+
   onDenied(request: Sender, { rights }: Rule, name: string): void {
     const { resourceType, name: right } = rights[rights.length - 1];
     this.count(request, "denied", resourceType, name, right.split(" ")[0]);
@@ -69,8 +95,7 @@ export class ClientFailures extends FailureSeries {
     listener: string,
     detail: string,
   ): void {
-    const cluster = { resourceType: AclResource.cluster, resource: CLUSTER_NAME };
-    this.add({ ...cluster, cause, user, host, clientId: "", subject: listener, detail });
+    this.add({ ...CLUSTER, cause, user, host, clientId: "", subject: listener, detail });
   }
 
   onTopicFailure(request: Sender, cause: FailureCause, topic: string, subject = ""): void {

@@ -11,6 +11,7 @@ const MAX_QUIET_MS = 120_000;
 const MIN_THROTTLED_SHARE = 0.25;
 const MAX_CANDIDATES = 300;
 export const MAX_INCIDENTS = 100;
+const MAX_OUTDATED = 20;
 const MAX_NAME_CHARS = 249;
 
 export type FailureCause =
@@ -23,7 +24,8 @@ export type FailureCause =
   | "topic-missing"
   | "throttled"
   | "transaction-rejected"
-  | "join-rejected";
+  | "join-rejected"
+  | "outdated-client";
 
 /** A request that has failed or waited for a reason that lies with its client. */
 export interface ClientFailure {
@@ -35,7 +37,7 @@ export interface ClientFailure {
   /** An `AclResource`, with the resource's name. Both are those of the cluster if the failure concerns no other. */
   readonly resourceType: number;
   readonly resource: string;
-  /** The missing operation, the error's name, the listener or the API, depending on the cause. */
+  /** The missing operation, the error's name, the listener, the API or the request, depending on the cause. */
   readonly subject: string;
   /** The error's message. It may quote a record. */
   readonly detail: string;
@@ -59,6 +61,8 @@ export class FailureSeries {
   /** The two are apart, so that a flood of different failures cannot displace an incident. */
   private readonly candidates = new Map<string, Series>();
   private readonly confirmed = new Map<string, Series>();
+  /** These are incidents from their first failure, because no retry can succeed. */
+  private readonly outdated = new Map<string, Series>();
 
   /** `scale` comes from `heapPartScale`. */
   constructor(clock: Pick<Clock, "monotonicMs">, eventMs: number, scale = 1) {
@@ -67,31 +71,32 @@ export class FailureSeries {
     this.maxQuietMs = Math.min(MAX_QUIET_MS, eventMs);
   }
 
-  /** Counts a failure, or a wait of `durationMs`. */
-  add(failure: ClientFailure, durationMs: number = FAILURE_MS): void {
+  /** Counts a failure, or a wait of `durationMs`. Returns whether it begins a series. */
+  add(failure: ClientFailure, durationMs: number = FAILURE_MS): boolean {
     const nowMs = this.clock.monotonicMs();
-    const { cause, user, host, resourceType, resource } = failure;
-    const key = JSON.stringify([cause, clip(user || host), resourceType, clip(resource)]);
-    const known = this.confirmed.get(key) ?? this.candidates.get(key);
+    const latest = clipped(failure);
+    const key = JSON.stringify(identityOf(latest));
+    const known = this.outdated.get(key) ?? this.confirmed.get(key) ?? this.candidates.get(key);
     const isNew = known === undefined || this.hasEnded(known, nowMs);
-    const series = isNew
-      ? { latest: clipped(failure), count: 0, firstMs: nowMs, untilMs: nowMs, affectedMs: 0, gapMs: 0 }
-      : known;
+    const series = isNew ? { latest, count: 0, firstMs: nowMs, untilMs: nowMs, affectedMs: 0, gapMs: 0 } : known;
     series.count++;
     series.gapMs = Math.max(series.gapMs, nowMs - series.untilMs);
     series.affectedMs += Math.max(0, nowMs + durationMs - Math.max(nowMs, series.untilMs));
     series.untilMs = Math.max(series.untilMs, nowMs + durationMs);
     // A client that has lost all rights is also denied the metadata, but Describe is not what it needs.
-    if (failure.subject !== "Describe") series.latest = clipped(failure);
+    if (failure.subject !== "Describe") series.latest = latest;
     this.confirmed.delete(key);
     this.candidates.delete(key);
-    if (isLasting(series)) keep(this.confirmed, key, series, MAX_INCIDENTS * this.scale);
+    this.outdated.delete(key);
+    if (failure.cause === "outdated-client") keep(this.outdated, key, series, MAX_OUTDATED);
+    else if (isLasting(series)) keep(this.confirmed, key, series, MAX_INCIDENTS * this.scale);
     else keep(this.candidates, key, series, MAX_CANDIDATES * this.scale);
+    return isNew;
   }
 
   incidents(): (ClientFailure & { count: number; lastedMs: number })[] {
     const nowMs = this.clock.monotonicMs();
-    return [...this.confirmed.values()]
+    return [...this.confirmed.values(), ...this.outdated.values()]
       .filter((series) => !this.hasEnded(series, nowMs))
       .map(({ latest, count, firstMs }) => ({ ...latest, count, lastedMs: Math.round(nowMs - firstMs) }));
   }
@@ -102,6 +107,12 @@ export class FailureSeries {
     const quietMs = isLasting(series) ? Math.max(MIN_QUIET_MS, 3 * gapMs) : MAX_QUIET_MS;
     return nowMs - untilMs > Math.min(quietMs, this.maxQuietMs);
   }
+}
+
+/** Returns what the failures of one incident have in common. */
+export function identityOf(failure: Omit<ClientFailure, "cause"> & { readonly cause: string }): (string | number)[] {
+  const { cause, user, host, resourceType, resource, clientId, subject } = failure;
+  return [cause, user || host, resourceType, resource, ...(cause === "outdated-client" ? [clientId, subject] : [])];
 }
 
 function isLasting({ firstMs, untilMs, affectedMs }: Series): boolean {
@@ -118,6 +129,6 @@ function clipped(failure: ClientFailure): ClientFailure {
 }
 
 /** A slice alone would keep the whole string in memory. */
-function clip(text: string): string {
+export function clip(text: string): string {
   return text.length > MAX_NAME_CHARS ? [...text.slice(0, MAX_NAME_CHARS), "…"].join("") : text;
 }

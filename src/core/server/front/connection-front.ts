@@ -1,5 +1,6 @@
 import type { Clock, Loop, Timers } from "../../ports/index.js";
 import type { ReadBuffers } from "../../storage/files/read-buffers.js";
+import type { ClientFailures } from "../applications/client-failures.js";
 import type { BufferedResponses } from "./buffered-responses.js";
 import type { Dispatcher } from "./dispatcher.js";
 import type { HeldConnections } from "./held-connections.js";
@@ -22,6 +23,7 @@ export interface ConnectionFront {
   readonly reserve: NodeReserve;
   readonly held: HeldConnections;
   readonly dispatcher: Dispatcher;
+  readonly clientFailures: ClientFailures;
   readonly rateLimitedLogger: RateLimitedLogger;
   /** Value of `socket.request.max.bytes`. */
   readonly maxRequestBytes: number;

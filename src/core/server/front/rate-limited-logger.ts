@@ -10,11 +10,13 @@ const MAX_LINES = 10;
 export class RateLimitedLogger {
   private readonly clock: Clock;
   private readonly logger: Logger;
+  private readonly maxLines: number;
   private windowEndMs = 0;
   private lines = 0;
   private omitted = 0;
 
-  constructor(clock: Clock, logger: Logger) {
+  constructor(clock: Clock, logger: Logger, maxLines: number = MAX_LINES) {
+    this.maxLines = maxLines;
     this.clock = clock;
     this.logger = logger;
   }
@@ -35,7 +37,7 @@ export class RateLimitedLogger {
       this.lines = 0;
       this.omitted = 0;
     }
-    if (this.lines < MAX_LINES) {
+    if (this.lines < this.maxLines) {
       this.lines++;
       return true;
     }

@@ -178,7 +178,9 @@ for (const [input, bytes] of [
     assert.equal(client.isClosed, true);
     assert.equal(client.nextFrame(), null);
     assert.equal(front.front.metrics.protocolErrors, 1);
-    assert.equal(front.testPorts.logger.lines.filter(({ level }) => level === "warn").length, 1);
+    // An outdated client gets a second line, with the way out.
+    const warnings = front.testPorts.logger.lines.filter(({ level }) => level === "warn");
+    assert.equal(warnings.length, input.includes("Produce version") ? 2 : 1);
   });
 }
 

@@ -2,6 +2,7 @@ import { javaAddress, plainAddress } from "../../base/network-address.js";
 import type { Connection, ConnectionHandler, NetworkError, TurnTask } from "../../ports/index.js";
 import { type Api, Apis } from "../../protocol/apis.js";
 import { decode } from "../../protocol/codec.js";
+import { ErrorCode } from "../../protocol/errors.js";
 import { type DecodedRequestHeader, decodeRequestHeader, FrameReader, frameLength } from "../../protocol/frames.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { Value } from "../../protocol/schema.js";
@@ -40,6 +41,9 @@ const MAX_INPUT_BYTES = 256 * 1024;
  * network port's own threshold, so `onDrain` is guaranteed to be called.
  */
 const MAX_OUTPUT_BYTES = 1024 * 1024;
+
+/** Maximum size of a request that is decoded although its client has not logged in, in bytes. */
+const MAX_EARLY_REQUEST_BYTES = 4096;
 
 const NO_RESPONSE: readonly Uint8Array[] = [];
 
@@ -393,6 +397,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
       return true;
     }
     const header = decodeRequestHeader(frame);
+    if (this.authentication.isExchanging === true) this.rejectDuringLogin(header, frame);
     const handler = this.getHandler(header);
     const isPipelined = this.isOnControllerListener || handler.pipelined === true;
     const mayStart = this.mayStart(isPipelined);
@@ -415,6 +420,19 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     if (length === 0) return true;
     if (!isPipelined || !this.allowsPipelining || length >= MAX_REQUESTS) return false;
     return this.inFlightBytes < MAX_REQUEST_BYTES && (this.hasPriority || this.front.memory.hasRoom);
+  }
+
+  /**
+   * Responds to a request that interrupts a login, before `getHandler` rejects it. kafkajs takes a rejected token for an
+   * accepted one, and without this error retries as if the network had failed.
+   */
+  private rejectDuringLogin(header: DecodedRequestHeader, frame: Uint8Array): void {
+    const { apiKey, apiVersion, bodyAt } = header;
+    const api = this.front.dispatcher.getHandler(this.listener.kind, apiKey)?.api;
+    if (api === undefined || apiKey === Apis.SaslAuthenticate.key || this.inFlight.length > 0) return;
+    if (frame.length > MAX_EARLY_REQUEST_BYTES || apiVersion < api.minVersion || apiVersion > api.maxVersion) return;
+    const body = decode(api.request, apiVersion, frame, bodyAt);
+    this.addRequest(api, header, body, frame.length).respondWithError(ErrorCode.ILLEGAL_SASL_STATE);
   }
 
   private getHandler(header: DecodedRequestHeader): Handler {
@@ -451,7 +469,10 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
    */
   private startUnknownVersion(api: Api, header: DecodedRequestHeader, frame: Uint8Array): void {
     if (api.key !== Apis.ApiVersions.key) {
-      throw new ProtocolError(`unsupported version ${header.apiVersion} of ${api.name}`);
+      const request = `version ${header.apiVersion} of ${api.name}`;
+      if (header.apiVersion >= 0 && header.apiVersion < api.minVersion)
+        this.front.clientFailures.onOutdated({ caller: this.caller, clientId: header.clientId }, request);
+      throw new ProtocolError(`unsupported ${request}`);
     }
     const body = { clientSoftwareName: "", clientSoftwareVersion: "" };
     this.addRequest(api, { ...header, apiVersion: 0 }, body, frame.length).respond(unknownVersionResponse());

@@ -46,6 +46,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
   readonly loop: Loop;
   readonly timers: Timers;
   readonly dispatcher: Dispatcher;
+  readonly clientFailures: ConnectionFront["clientFailures"];
   readonly rateLimitedLogger: RateLimitedLogger;
   readonly maxRequestBytes: number;
   readonly maxLoginBytes: number;
@@ -80,6 +81,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     this.loop = ports.loop;
     this.timers = ports.timers;
     this.metrics = scope.services.metrics;
+    this.clientFailures = scope.services.clientFailures;
     this.bufferedResponses = scope.services.bufferedResponses;
     const logger = ports.logger.child({ component: "server" });
     this.dispatcher = new Dispatcher(scopes, handlers, this.metrics);

@@ -3,6 +3,7 @@ import { METADATA_TOPIC } from "../../metadata/topic-names.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.js";
 import type { ProduceResponse } from "../../protocol/messages/00-produce.js";
+import { MAGIC_AT } from "../../protocol/records/batch.js";
 import type { Input } from "../../protocol/schema.js";
 import { REGISTRY_CLIENT, SCHEMAS_TOPIC, takeRequiredOffset } from "../../replication/conditional-append.js";
 import { AppendOperation, type AppendPart } from "../../replication/operations/append-operation.js";
@@ -106,6 +107,8 @@ class ProduceOperation extends AppendOperation {
         else if (records === null) this.rejectPart(part, ErrorCode.INVALID_RECORD);
         else if (name === SCHEMAS_TOPIC && request.clientId === REGISTRY_CLIENT)
           part.requiredOffset = takeRequiredOffset(records);
+        else if (records.length > MAGIC_AT && records[MAGIC_AT] < 2)
+          scope.services.clientFailures.onOutdated(request, `Produce with the record format ${records[MAGIC_AT]}`);
       }
     }
   }

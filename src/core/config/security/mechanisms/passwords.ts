@@ -31,8 +31,11 @@ export function scram(variant: ScramMechanism): SaslMechanism {
     module: "scram",
     passwordStore: "metadata",
     loginOptions: LOGIN_OPTIONS,
-    serverFactory: (_, host) => () =>
-      new ScramServer(variant, host.ports, host.findCredential, host.saltKey(), host.tokens),
+    serverFactory({ values }, host) {
+      const acceptsLegacyNonce = values.boolean("holdfast.scram.legacy.nonce.enable");
+      return () =>
+        new ScramServer(variant, host.ports, host.findCredential, host.saltKey(), host.tokens, acceptsLegacyNonce);
+    },
     clientFactory(settings, ports) {
       const passwords = new SaltedPasswords(ports.secrets);
       return () => new ScramClient(variant, ports, loginOf(settings), passwords);

@@ -24,6 +24,7 @@ import java.util.function.Predicate;
 /** Runs {@code holdfast control}, which ends when this JVM does. Several threads may call it at once. */
 final class ControlProcess implements AutoCloseable {
   private static final int LOG_LINES = 20;
+  private static final String WARNING = "holdfast: warning: ";
 
   final Process child;
   private final Writer input;
@@ -141,6 +142,7 @@ final class ControlProcess implements AutoCloseable {
   }
 
   private void log(String line) {
+    if (line.startsWith(WARNING)) Cluster.warn(line.substring(WARNING.length()));
     synchronized (log) {
       if (log.size() == LOG_LINES) log.removeFirst();
       log.addLast(line);
