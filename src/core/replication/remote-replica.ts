@@ -13,13 +13,13 @@ export class RemoteReplica {
   /** Offset at which the follower last had no disk space for the next records; null if it never lacked any. */
   fullAtOffset: number | null = null;
   /**
-   * Time when the follower last had all of the leader's records, measured with
+   * The latest time of which the follower is known to have all of the leader's records, measured with
    * `ReplicaManager.activeMs`, which excludes stalls of the event loop.
    */
   lastCaughtUpMs = 0;
-  lastFetchMs = 0;
-  /** The leader's end offset at the follower's last fetch. */
-  lastFetchLeaderEnd = 0;
+  /** The leader's end offset at an earlier fetch, and the time of that fetch. */
+  private targetOffset = 0;
+  private targetMs = 0;
   /** Broker epoch of the follower's last fetch; −1 if the follower sent none. */
   brokerEpoch = -1;
   /**
@@ -43,21 +43,25 @@ export class RemoteReplica {
     this.logStartOffset = -1;
     this.expiredBelow = 0;
     this.lastCaughtUpMs = isInSync ? nowMs : Number.NEGATIVE_INFINITY;
-    this.lastFetchMs = isInSync ? nowMs : Number.NEGATIVE_INFINITY;
-    this.lastFetchLeaderEnd = 0;
+    this.targetMs = this.lastCaughtUpMs;
+    this.targetOffset = 0;
   }
 
   onFetch(offset: number, logStartOffset: number, brokerEpoch: number, leaderEndOffset: number, nowMs: number): void {
     // The broker has restarted. Even if the follower kept up until its old process ended, the new
     // process has missed all later records.
     if (brokerEpoch !== this.brokerEpoch && !this.inMaximalIsr) this.reset(nowMs, false);
+    const hasReachedTarget = offset >= this.targetOffset;
     if (offset >= leaderEndOffset) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, nowMs);
-    else if (offset >= this.lastFetchLeaderEnd) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.lastFetchMs);
+    else if (hasReachedTarget) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.targetMs);
     this.endOffset = offset;
     this.logStartOffset = logStartOffset;
     this.brokerEpoch = brokerEpoch;
-    this.lastFetchMs = nowMs;
-    this.lastFetchLeaderEnd = leaderEndOffset;
+    // A busy producer can keep a member of the ISR several fetches behind. Any other follower must reach its target
+    // in one fetch, because the high watermark then waits for it.
+    if (this.inMaximalIsr && !hasReachedTarget) return;
+    this.targetMs = nowMs;
+    this.targetOffset = leaderEndOffset;
   }
 
   /**
