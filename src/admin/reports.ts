@@ -175,6 +175,15 @@ export interface ReplicaEvidence {
   /** Offsets at the end of the log that are missing or cannot be trusted; null if there are none. */
   readonly damage: (OffsetRange & { readonly detail: string }) | null;
   readonly holes: readonly ReplicaHole[];
+  /** How an election sees the replica; absent if the partition has a leader, or the broker has not reported its log. */
+  readonly candidacy?: {
+    /** A "former" member of the ISR or ELR has had all committed records, but may have lost some since. */
+    readonly role: "eligible" | "former" | "outsider";
+    /** −1 if the log's last epoch has had no leader. */
+    readonly lastEpoch: number;
+    /** The end that a damaged log should have; −1 if the log is intact. */
+    readonly lostEndOffset: number;
+  };
   /** Present if the broker got the partition in a reassignment that the metadata has lost. */
   readonly isUnassigned?: true;
   /** The brokers that got this replica's log in such a reassignment; absent if there was none. */

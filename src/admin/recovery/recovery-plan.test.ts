@@ -43,6 +43,38 @@ test("a later leader epoch counts for more than a longer log, but not more than 
   assert.equal(plan(null, [replica(1), later]).elects, 1);
 });
 
+function as(role: "eligible" | "former" | "outsider", evidence: ReplicaEvidence, lastEpoch?: number): ReplicaEvidence {
+  const candidacy = { role, lastEpoch: lastEpoch ?? evidence.lastEpoch ?? -1, lostEndOffset: -1 };
+  return { ...evidence, isEligible: role === "eligible", candidacy };
+}
+
+test("a replica that has had all committed records beats a later epoch, whose records are named as at risk", () => {
+  const later = replica(2, { end: 60, highWatermark: 50, lastEpoch: 2 });
+  const { elects, says } = plan(null, [as("former", replica(1, { highWatermark: 50 })), as("outsider", later)]);
+  assert.equal(elects, 1);
+  assert.match(says, /may lack records of broker 2\. Those are lost to clients, even if they were acknowledged/);
+  const continued = replica(2, { end: 120, highWatermark: 100, lastEpoch: 2 });
+  assert.equal(plan(null, [as("former", replica(1)), as("outsider", continued)]).elects, 2);
+});
+
+test("an epoch that has had no leader ranks last", () => {
+  const flipped = as("outsider", replica(2, { end: 60, highWatermark: 0, lastEpoch: 65 }), -1);
+  assert.equal(plan(null, [as("outsider", replica(1, { highWatermark: 0 })), flipped]).elects, 1);
+});
+
+test("an unverified replica is said to have all acknowledged records only if another holder confirms that", () => {
+  const unverified = (broker: number) => as("eligible", replica(broker, { state: "unverified" }));
+  for (const isEligible of [true, false])
+    assert.doesNotMatch(plan(null, [unverified(1), silent(2, isEligible)], [2]).says, /It has all/);
+  assert.match(plan(null, [unverified(1), unverified(2), silent(3, true)], [3]).says, /It has all acknowledged/);
+  assert.match(plan(null, [as("former", replica(1)), as("outsider", replica(2))]).says, /nothing proves that it has/);
+});
+
+test("a repair is said to lose nothing only if the leader has what any replica knows to be committed", () => {
+  assert.match(plan(1, [replica(1), cutAt(2, 70)]).says, /loses nothing/);
+  assert.doesNotMatch(plan(1, [replica(1, { end: 60, highWatermark: 60 }), cutAt(2, 70)]).says, /loses nothing/);
+});
+
 test("an election waits for a missing broker unless the operator gives it up", () => {
   const replicas = [silent(1, true), cutAt(2, 70)];
   const waiting = plan(null, replicas);

@@ -60,11 +60,17 @@ function planFromReplicas(
   return { ...plan, action: "wait", waitFor, says };
 }
 
-function repairText({ remote }: PartitionEvidence, isUntiered: boolean): string {
+function repairText({ remote, replicas, leader }: PartitionEvidence, isUntiered: boolean): string {
   if (isUntiered) return "The damaged replicas cannot catch up until the topic has remote.storage.enable=true again.";
   if (remote?.problem != null)
     return `The damaged replicas may not catch up while the remote store cannot be read: ${remote.problem}.`;
-  return "The damaged replicas are being repaired from the others. Nothing is lost, and nothing needs doing.";
+  const repair = "The damaged replicas are being repaired from the others.";
+  const own = replicas.find(({ broker }) => broker === leader);
+  const knownEnd = Math.max(...replicas.map(({ highWatermark }) => highWatermark ?? -1));
+  const isWhole = own !== undefined && own.damage === null && own.end !== null && own.end >= knownEnd;
+  return isWhole
+    ? `${repair} The repair loses nothing, and nothing needs doing.`
+    : `${repair} The leader is not known to have all acknowledged records, so run this command again afterwards.`;
 }
 
 function planElection(evidence: PartitionEvidence, awaited: readonly ReplicaEvidence[]): PartitionRecovery {

@@ -1,5 +1,6 @@
 import { subtractRanges } from "../../core/base/offset-ranges.js";
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
+import { rankedEpoch } from "../../core/metadata/election-verdict.js";
 import { Failure } from "../../runtime/failure.js";
 import type { Admin } from "../admin.js";
 import { damageOf, fetchHealth, type HealthReports, type ReplicaHealth } from "../broker-health.js";
@@ -47,7 +48,9 @@ export async function fetchEvidence(
         if (found === undefined) return { ...base, state: "unknown", end: await fetchEnd(admin, broker, place) };
         const { logStartOffset: start, logEndOffset: end, lastEpoch, highWatermark } = found;
         const move = found.movedTo.length > 0 && { movedTo: found.movedTo };
-        return { ...base, state: stateOf(found), start, end, lastEpoch, highWatermark, ...damageOf(found), ...move };
+        const log = { start, end, lastEpoch, highWatermark, ...damageOf(found) };
+        const election = leader === null && { candidacy: candidacyOf(found, place.leaderEpoch) };
+        return { ...base, state: stateOf(found), ...log, ...move, ...election };
       });
       const remote = remotes?.get(nameOf(place));
       return { topic, partition, leader, replicas: await Promise.all(replicas), ...(remote && { remote }) };
@@ -76,6 +79,17 @@ async function fetchRemotes(
     }
   }
   return remotes;
+}
+
+/** Earlier releases report no role, and their unclean elections ignore it. */
+function candidacyOf(found: ReplicaHealth, leaderEpoch: number): ReplicaEvidence["candidacy"] {
+  const { candidacy, lastEpoch, damage } = found;
+  const role = candidacy?.role;
+  return {
+    role: role === "eligible" || role === "former" ? role : "outsider",
+    lastEpoch: leaderEpoch < 0 ? lastEpoch : rankedEpoch(lastEpoch, leaderEpoch),
+    lostEndOffset: candidacy?.lostEndOffset ?? damage?.expectedEnd ?? -1,
+  };
 }
 
 function stateOf({ damage, holes, isUnverified }: ReplicaHealth): ReplicaEvidence["state"] {

@@ -1,4 +1,11 @@
 import { offsetsText } from "../../core/base/offset-ranges.js";
+import {
+  electionVerdict,
+  type LogReport,
+  type ReplicaFacts,
+  supersedes,
+  uncleanLeader,
+} from "../../core/metadata/election-verdict.js";
 import type { OffsetRange, RemoteEvidence, ReplicaEvidence } from "../reports.js";
 import { isAvailable, trustedEnd } from "./replica-evidence.js";
 
@@ -8,7 +15,7 @@ export interface UncleanElection {
   readonly elects: ReplicaEvidence | null;
   /** Whether that replica is known to have all acknowledged records. */
   readonly isComplete: boolean;
-  /** Brokers that have acknowledged records that the election would discard. */
+  /** Brokers that have, or may have, acknowledged records that the election would discard. */
   readonly givenUp: readonly number[];
   /** Offsets that some replica is known to have had, and that the elected replica lacks. */
   readonly lostEnd: OffsetRange | null;
@@ -16,7 +23,7 @@ export interface UncleanElection {
 }
 
 export function uncleanElection(replicas: readonly ReplicaEvidence[], remote?: RemoteEvidence): UncleanElection {
-  const elects = choose(replicas.filter(isAvailable));
+  const elects = choose(replicas);
   const none = { elects, isComplete: false, givenUp: [], lostEnd: null };
   if (elects === null) return { ...none, says: unavailabilityText(replicas) };
   const isBehindStore = remote !== undefined && isAhead(remote, elects);
@@ -31,13 +38,19 @@ export function uncleanElection(replicas: readonly ReplicaEvidence[], remote?: R
     const says = `${leads}, and continues after ${offsetsText([remote])} in the remote store. Later records were not uploaded, and are lost permanently.${known}`;
     return { ...none, givenUp: othersEligible(replicas, elects), lostEnd, says };
   }
-  if (elects.isEligible && elects.damage === null && lostEnd === null)
-    return { ...none, isComplete: true, says: `${leads}. It has all acknowledged records.` };
-  if (lostEnd === null && replicas.every(({ lastEpoch }) => lastEpoch !== null))
-    return {
-      ...none,
-      says: `${leads}; its log ends at ${end}. No replica is known to have had later acknowledged records.`,
-    };
+  if (lostEnd === null && isProven(replicas, elects)) {
+    const has =
+      elects.holes.length === 0 ? "It has all acknowledged records" : "Its log reaches the last acknowledged record";
+    return { ...none, isComplete: true, says: `${leads}. ${has}.` };
+  }
+  if (lostEnd === null && replicas.every(({ lastEpoch }) => lastEpoch !== null)) {
+    const rivals = rivalsOf(replicas, elects);
+    const risk =
+      rivals.length === 0
+        ? "No other replica has more, but nothing proves that it has all acknowledged records."
+        : `It may lack records of ${brokersText(rivals)}. Those are lost to clients, even if they were acknowledged.`;
+    return { ...none, givenUp: rivals, says: `${leads}; its log ends at ${end}. ${risk}` };
+  }
   const givenUp = othersEligible(replicas, elects);
   const records = end < 0 ? ". Records" : `; its log ends at ${end}. Later records`;
   const which =
@@ -78,18 +91,46 @@ function othersEligible(replicas: readonly ReplicaEvidence[], elects: ReplicaEvi
  * Returns the replica that the controller would elect. Holdfast elects the most complete one, and
  * Apache Kafka the first in the assignment.
  */
-function choose(available: readonly ReplicaEvidence[]): ReplicaEvidence | null {
-  const reported = available.filter(({ lastEpoch }) => lastEpoch !== null);
-  const committed = Math.max(...reported.map(({ highWatermark }) => highWatermark ?? 0));
-  const [best] = reported
-    .filter(({ end }) => (end ?? 0) >= committed)
-    .sort(
-      (a, b) =>
-        (b.lastEpoch ?? 0) - (a.lastEpoch ?? 0) ||
-        (b.end ?? 0) - (a.end ?? 0) ||
-        (a.damage?.to ?? -1) - (b.damage?.to ?? -1),
-    );
-  return best ?? available[0] ?? null;
+function choose(replicas: readonly ReplicaEvidence[]): ReplicaEvidence | null {
+  const leader = uncleanLeader(replicas.map(factsOf));
+  return replicas.find(({ broker }) => broker === leader) ?? replicas.find(isAvailable) ?? null;
+}
+
+/** Returns whether an election that accepts no loss would choose the same replica, and vouch for its log. */
+function isProven(replicas: readonly ReplicaEvidence[], elects: ReplicaEvidence): boolean {
+  if (elects.isEligible && (elects.state === "intact" || elects.state === "unknown")) return true;
+  const verdict = electionVerdict(replicas.map(factsOf), false);
+  return verdict?.leader === elects.broker && verdict.isProven;
+}
+
+/** Returns the brokers whose logs may have committed records that the elected one lacks. */
+function rivalsOf(replicas: readonly ReplicaEvidence[], elects: ReplicaEvidence): number[] {
+  const own = reportOf(elects);
+  return replicas
+    .filter((each) => {
+      const log = reportOf(each);
+      return own !== null && log !== null && log.endOffset > (each.start ?? 0) && !supersedes(own, log);
+    })
+    .map(({ broker }) => broker)
+    .sort((a, b) => a - b);
+}
+
+function factsOf(replica: ReplicaEvidence): ReplicaFacts {
+  const { broker: brokerId, isEligible, candidacy } = replica;
+  const log = reportOf(replica);
+  // Only its own broker says whether a replica is a former holder.
+  if (log === null) return { brokerId, role: isEligible ? "eligible" : "former", log: "silent" };
+  return { brokerId, role: candidacy?.role ?? "outsider", log };
+}
+
+function reportOf({ lastEpoch, end, highWatermark, damage, candidacy }: ReplicaEvidence): LogReport | null {
+  if (lastEpoch === null) return null;
+  return {
+    lastEpoch: candidacy?.lastEpoch ?? lastEpoch,
+    endOffset: end ?? 0,
+    highWatermark: highWatermark ?? 0,
+    lostEndOffset: candidacy?.lostEndOffset ?? damage?.to ?? -1,
+  };
 }
 
 /** Formats broker ids, as in "broker 1" or "brokers 1, 2". */

@@ -1,5 +1,7 @@
 // Who leads a partition whose eligible replicas are all absent or unverified (decision 75). A holder is a replica that
 // has had every committed record. Only one disk may be bad, so one of any two holders still has them all.
+import type { PartitionImage } from "./image.js";
+import { isEligible } from "./partition.js";
 
 /** What a replica has reported about its log. */
 export interface LogReport {
@@ -77,6 +79,36 @@ export function electionVerdict(replicas: readonly ReplicaFacts[], isClusterCopy
   const isVouchedFor = eligible.length > 0 || (isClusterCopy && reported.every(isIntact));
   const showsLoss = reported.some((each) => Math.max(each.lostEndOffset, each.highWatermark) > winner.endOffset);
   return { leader: winner.brokerId, isProven: isVouchedFor && !showsLoss };
+}
+
+/**
+ * Returns the replica to elect if a loss is accepted, even a damaged one; null if none has reported. An intact holder
+ * gives way only to a log that continues its own, or that is known to have more committed records.
+ */
+export function uncleanLeader(replicas: readonly ReplicaFacts[]): number | null {
+  const { holders, reported } = pollOf(replicas);
+  if (holders.length === 0) return reported.length === 0 ? null : mostComplete(reported).brokerId;
+  const best = mostComplete(holders);
+  const rivals = reported.filter((each) => mayReplace(each, best) || each.highWatermark > best.endOffset);
+  return mostComplete([best, ...rivals]).brokerId;
+}
+
+/** Returns whether a log has every record of another one that can have been committed. */
+export function supersedes(log: LogReport, other: LogReport): boolean {
+  return log.endOffset >= other.endOffset && mayReplace(log, other);
+}
+
+export function roleOf(partition: PartitionImage, brokerId: number): ReplicaFacts["role"] {
+  if (isEligible(partition, brokerId)) return "eligible";
+  return partition.lastKnownElr.includes(brokerId) ? "former" : "outsider";
+}
+
+/**
+ * Returns the epoch by which a log ranks while its partition has no leader. No CRC covers a batch's epoch, and only
+ * damage can put the current one, or a later one, in a log.
+ */
+export function rankedEpoch(lastEpoch: number, leaderEpoch: number): number {
+  return lastEpoch >= leaderEpoch ? -1 : lastEpoch;
 }
 
 /** Returns the best of one or more logs. The first one wins a tie. */

@@ -1,5 +1,5 @@
 import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
-import { electionVerdict, mostComplete, type ReplicaFacts } from "../election-verdict.js";
+import { electionVerdict, type ReplicaFacts, rankedEpoch, roleOf, uncleanLeader } from "../election-verdict.js";
 import type { PartitionImage } from "../image.js";
 import { directoryOf, isEligible } from "../partition.js";
 import { hasOnlineDirectory } from "../registration.js";
@@ -14,20 +14,24 @@ interface Candidate extends ReplicaReport {
 
 /** Returns the change that `electionVerdict` allows for a partition without a leader; null if it must wait. */
 export function reportedLeader(scope: HandlerScope, topicId: Uuid, partition: PartitionImage): PartitionTargets | null {
+  const { candidates, replicas } = pollReplicas(scope, topicId, partition);
+  const verdict = electionVerdict(replicas, scope.state.evidence.isClusterCopy);
+  if (verdict === null) return null;
+  return { ...electionOf(partition, candidates.get(verdict.leader) as Candidate), verdict };
+}
+
+function pollReplicas(
+  scope: HandlerScope,
+  topicId: Uuid,
+  partition: PartitionImage,
+): { candidates: Map<number, Candidate>; replicas: ReplicaFacts[] } {
   const candidates = new Map(candidatesOf(scope, topicId, partition).map((each) => [each.brokerId, each]));
   const replicas = partition.replicas.map((brokerId) => ({
     brokerId,
     role: roleOf(partition, brokerId),
     log: candidates.get(brokerId) ?? absenceOf(scope, partition, brokerId),
   }));
-  const verdict = electionVerdict(replicas, scope.state.evidence.isClusterCopy);
-  if (verdict === null) return null;
-  return { ...electionOf(partition, candidates.get(verdict.leader) as Candidate), verdict };
-}
-
-function roleOf(partition: PartitionImage, brokerId: number): ReplicaFacts["role"] {
-  if (isEligible(partition, brokerId)) return "eligible";
-  return partition.lastKnownElr.includes(brokerId) ? "former" : "outsider";
+  return { candidates, replicas };
 }
 
 /** Returns why a replica has no report. */
@@ -48,8 +52,9 @@ export function mostCompleteLeader(
   topicId: Uuid,
   partition: PartitionImage,
 ): PartitionTargets | null {
-  const candidates = candidatesOf(scope, topicId, partition);
-  return candidates.length === 0 ? null : electionOf(partition, mostComplete(candidates));
+  const { candidates, replicas } = pollReplicas(scope, topicId, partition);
+  const leader = uncleanLeader(replicas);
+  return leader === null ? null : electionOf(partition, candidates.get(leader) as Candidate);
 }
 
 /** Returns whether a running broker that was added to a leaderless partition has yet to report the log that it brings. */
@@ -69,8 +74,7 @@ function candidatesOf({ state }: HandlerScope, topicId: Uuid, partition: Partiti
   return partition.replicas.flatMap((brokerId) => {
     const report = state.evidence.reportOf(brokerId, topicId, partition.index);
     if (report?.leaderEpoch !== partition.leaderEpoch || !state.isActive(brokerId)) return [];
-    // No CRC covers a batch's epoch. The current one has no leader, so only damage can put it or a later one in a log.
-    return [{ ...report, brokerId, lastEpoch: report.lastEpoch >= partition.leaderEpoch ? -1 : report.lastEpoch }];
+    return [{ ...report, brokerId, lastEpoch: rankedEpoch(report.lastEpoch, partition.leaderEpoch) }];
   });
 }
 

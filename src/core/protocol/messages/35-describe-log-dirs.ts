@@ -93,6 +93,11 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       }),
       /** The brokers to which a damaged replica's log was moved, according to metadata that is lost. */
       movedTo: array("2+", { tag: 20 }).of("int32"),
+      /** What an election knows besides the offsets, as in `ReplicaFacts`; null while the partition has a leader. */
+      candidacy: struct("2+", { nullable: "2+", default: null, tag: 21 }).of({
+        role: string("2+"),
+        lostEndOffset: int64("2+"),
+      }),
     }),
     setAside: encodableArray("2+").of({
       path: string("2+"),

@@ -1,3 +1,5 @@
+import { roleOf } from "../../metadata/election-verdict.js";
+import { NO_LEADER } from "../../metadata/image.js";
 import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
 import type { Input } from "../../protocol/schema.js";
 import type { Partition } from "../../replication/partition.js";
@@ -61,7 +63,7 @@ export function brokerHealth(
   };
 }
 
-function replicaHealth({ topic, index: partition, log }: Partition): ReplicaHealth {
+function replicaHealth({ topic, index: partition, log, image, manager }: Partition): ReplicaHealth {
   if (log === null || log.failure !== null) return { topic, partition, isOffline: true };
   return {
     topic,
@@ -71,6 +73,10 @@ function replicaHealth({ topic, index: partition, log }: Partition): ReplicaHeal
     // A log that only waits for its holes to be filled has a trustworthy end.
     damage: log.damage?.reason === "holes" ? null : log.damage,
     holes: log.holes.all.map((hole) => ({ ...hole, isIrreparable: log.holes.isIrreparableAt(hole.from) })),
+    candidacy:
+      image.leader === NO_LEADER
+        ? { role: roleOf(image, manager.nodeId), lostEndOffset: log.damage?.expectedEnd ?? -1 }
+        : null,
   };
 }
 
