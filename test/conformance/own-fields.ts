@@ -1,5 +1,7 @@
 import type { Schema } from "../../src/core/protocol/schema.js";
 
+const VOTER_VIEW = "the voters in the sender's log";
+
 /**
  * Fields that Holdfast adds to Apache Kafka's inter-node protocol. No Kafka release uses their
  * tags.
@@ -39,6 +41,7 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     purpose: "relaying the quorum's requests to a voter that nobody can connect to",
     decision: 84,
   },
+  { message: "BeginQuorumEpoch", fields: ["Request.voterView"], purpose: VOTER_VIEW, decision: 37 },
   {
     message: "BrokerHeartbeat",
     fields: ["Request.silentBrokers"],
@@ -173,6 +176,7 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     fields: ["Request.includeInFlight", "Response.inFlight"],
     purpose: "the locks of a share group's records",
   },
+  { message: "EndQuorumEpoch", fields: ["Request.voterView"], purpose: VOTER_VIEW, decision: 37 },
   {
     message: "Envelope",
     fields: ["Request.identity", "Request.repeatedData"],
@@ -209,6 +213,7 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     decision: 93,
   },
   { message: "Fetch", fields: ["Response.kept"], purpose: "removed records that a follower must keep", decision: 70 },
+  { message: "Fetch", fields: ["Request.voterView"], purpose: VOTER_VIEW, decision: 37 },
   { message: "Fetch", fields: ["Request.voterReport"], purpose: "a voter's clock and configs", decision: 51 },
   {
     message: "Fetch",
@@ -224,6 +229,7 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   { message: "RequestHeader", fields: [".stamp"], purpose: "recognizing a late or repeated request", decision: 91 },
   { message: "Vote", fields: ["Response.voterLog"], purpose: "the end of the responding voter's log", decision: 37 },
+  { message: "Vote", fields: ["Request.voterView", "Response.voterView"], purpose: VOTER_VIEW, decision: 37 },
   {
     message: "Vote",
     fields: ["Request.knownDirectoryId", "Response.knownDirectoryId"],

@@ -98,6 +98,19 @@ test("a leader that has long been the only voter keeps leading when another cont
   assert.deepEqual(leader.events, []);
 });
 
+test("a second voter never has a change of the voters that the first one loses in a power failure", () => {
+  // The syncs of this seed take 30 ms.
+  const world = startWorld(7, 2, 1);
+  const [first, second] = world.nodes;
+  world.run(3000);
+  addVoter(world, second);
+  world.runUntil(() => second.raft?.voterIds().length === 2, 5000);
+  world.stop(first, true);
+  world.start(first);
+  world.runUntil(() => first.raft?.isRunning === true, 5000);
+  assert.deepEqual(first.raft?.voterIds(), [1, 2]);
+});
+
 test("the voter set survives a restart, whether it is read from the log or from a snapshot", () => {
   const world = startWorld(2, 4, 3);
   const joiner = world.nodes[3];

@@ -1,9 +1,10 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { parseAssignments } from "../../admin/topics/assignments.js";
 import { environmentProperties } from "../../core/config/environment.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { parseProperties } from "../../core/config/properties.js";
 import type { Logger } from "../../core/ports/index.js";
+import { decodeInventory, INVENTORY_FILE } from "../../core/storage/inventory/inventory.js";
 import type { Seed } from "../../embedded/seed/seed-file.js";
 import { Failure, messageOf } from "../../runtime/failure.js";
 import { PROCESS_FILES } from "../../runtime/process/config-files.js";
@@ -44,7 +45,7 @@ export async function containerOptions(command: ContainerCommand): Promise<Serve
   const hasUnusedConfig = missed.length > 0;
   const lostSettings = [...ignoredVariables, ...missed.filter(restrictsAccess).map(describeUnusedFile)];
   const directories = directoriesOf(given);
-  const storedId = directories.map((each) => propertiesIn(`${each}/meta.properties`).get("cluster.id")).find(Boolean);
+  const storedId = directories.map(storedClusterId).find(Boolean);
   const firstStart = new FirstStart(directories[0], storedId !== undefined);
   if (seed !== null) firstStart.begin();
   const onReady = async (config: NodeConfig, logger: Logger): Promise<void> => {
@@ -151,6 +152,14 @@ async function trySeed(
 function directoriesOf(given: ReadonlyMap<string, string>): string[] {
   const lists = [given.get("metadata.log.dir"), given.get("log.dirs") ?? given.get("log.dir")];
   return lists.flatMap((list) => list?.split(",") ?? []).map((each) => each.trim());
+}
+
+/** The inventory has the id too, and the node restores a lost `meta.properties` from it. */
+function storedClusterId(directory: string): string | undefined {
+  const inventory = `${directory}/${INVENTORY_FILE}`;
+  const id = propertiesIn(`${directory}/meta.properties`).get("cluster.id");
+  if (id !== undefined || !("text" in PROCESS_FILES.read(inventory))) return id;
+  return decodeInventory(readFileSync(inventory))?.head.clusterId;
 }
 
 /** Returns a file's properties, or none if it cannot be read, which the node reports itself. */

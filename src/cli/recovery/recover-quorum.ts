@@ -1,8 +1,7 @@
 import { openPersistentDirectory, release } from "../../cluster/data-directory.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { DiskError, type DiskLock, type Ports } from "../../core/ports/index.js";
-import { isAhead as isLater } from "../../core/raft/standing.js";
-import type { LogPosition } from "../../core/raft/voters/voter-file.js";
+import { isAhead as isLater, type LogPosition } from "../../core/raft/voters/voter-verdict.js";
 import { formatNode } from "../../core/server/format.js";
 import { type NodeContents, readNode } from "../../core/server/recovery/node-contents.js";
 import { followSurvivor, rebuildFrom, rebuiltVoters } from "../../core/server/recovery/quorum-rebuild.js";

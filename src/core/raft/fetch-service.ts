@@ -72,6 +72,7 @@ export class FetchService {
    * last checked.
    */
   private hasLogAdvanced = false;
+  private wasWithholding = false;
 
   constructor(node: FetchServiceOwner, contacts: FetchContacts) {
     this.contacts = contacts;
@@ -119,6 +120,9 @@ export class FetchService {
    */
   poll(now: number): number {
     let next = Number.POSITIVE_INFINITY;
+    const isWithholding = this.servedEndOffset < this.node.raftLog.endOffset;
+    if (this.wasWithholding && !isWithholding) this.hasLogAdvanced = true;
+    this.wasWithholding = isWithholding;
     // Fetches keep waiting while `MajorityGate` is closed. The fetch that completes a majority
     // triggers another call to this method.
     if (this.waiting.length === 0 || !this.node.gate.isOpen(now)) return next;
@@ -144,6 +148,19 @@ export class FetchService {
 
   stop(): void {
     this.waiting = [];
+  }
+
+  /**
+   * End of the records that other nodes may fetch. The only voter withholds the record that adds a second one until it
+   * is on its disk. So if another node has voters that it lacks, its disk has forgotten them (`callerVerdict`).
+   */
+  private get servedEndOffset(): number {
+    const { raftLog, standing, quorum } = this.node;
+    const { state, voters } = quorum;
+    const offset = raftLog.history.votersOffset ?? -1;
+    if (state.name !== "leader" || offset < Math.max(state.epochStartOffset, standing.durableOffset))
+      return raftLog.endOffset;
+    return voters.size === 2 && raftLog.history.votersAt(offset - 1).size === 1 ? offset : raftLog.endOffset;
   }
 
   private respondOrWait(fetch: DelayedFetch, mayWait: boolean): void {
@@ -180,8 +197,9 @@ export class FetchService {
       this.waiting.push(fetch);
       return;
     }
-    if (fetchOffset < raftLog.endOffset) {
-      new FetchRead(this, fetch).start(node);
+    const maxOffset = this.servedEndOffset;
+    if (fetchOffset < maxOffset) {
+      new FetchRead(this, fetch).start(node, maxOffset);
       return;
     }
     const isStale = partition.highWatermark < state.highWatermark || this.contacts.isStale(fetchingReplicaId(request));
@@ -248,10 +266,10 @@ class FetchRead extends LogRead {
     this.fetch = fetch;
   }
 
-  start(node: FetchServiceOwner): void {
+  start(node: FetchServiceOwner, maxOffset: number): void {
     const { request, partition } = this.fetch;
     this.startOffset = partition.fetchOffset;
-    this.maxOffset = node.raftLog.endOffset;
+    this.maxOffset = maxOffset;
     this.maxBytes = Math.max(0, Math.min(request.body.maxBytes, MAX_FETCH_BYTES));
     this.minOneBatch = true;
     if (node.raftLog.read(this)) this.service.onRead(this.fetch, this);

@@ -18,6 +18,7 @@ import type { Follower } from "./states/follower.js";
 import { AutoJoin, type AutoJoinOwner } from "./voters/auto-join.js";
 import type { VoterReports } from "./voters/voter-reports.js";
 import { VoterUpdate, type VoterUpdateOwner } from "./voters/voter-update.js";
+import type { VoterViewField } from "./voters/voter-view.js";
 
 /** First version of Fetch that has the replica's id in `replicaState`. */
 const MIN_FETCH_VERSION = 15;
@@ -45,6 +46,7 @@ export interface FollowerFetchOwner
   readonly election: DurableElection;
   readonly contact: QuorumContact;
   readonly reports: VoterReports;
+  readonly voterView: VoterViewField | null;
   readonly retryBackoffMs: number;
   /** Called with the end offset of the committed records (exclusive). */
   onHighWatermark(offset: number): void;
@@ -94,10 +96,8 @@ export class FollowerFetch {
     if (this.download !== null && this.download.round !== state) this.abortDownload();
     this.closeSilentConnection(now);
     if (state.name !== "follower" && state.name !== "unattached") return Number.POSITIVE_INFINITY;
-    // An amnesiac voter might follow a deposed leader, and help it to commit.
-    if (node.standing.state === "amnesiac" && node.quorum.voters.isVoter(node.quorum.local)) {
-      return Number.POSITIVE_INFINITY;
-    }
+    const { fetches, searches } = node.standing.rules;
+    if (!(state.name === "follower" ? fetches : searches)) return Number.POSITIVE_INFINITY;
     if (state !== this.polledState) {
       this.polledState = state;
       // Contact a new leader immediately, without the delay that applies while searching for a
@@ -187,6 +187,7 @@ export class FollowerFetch {
       maxBytes: isToLeader && checked === null ? this.maxFetchBytes : Math.min(SEARCH_BYTES, this.maxFetchBytes),
       topics: [{ topicId: METADATA_TOPIC_ID, topic: METADATA_TOPIC, partitions: [partition] }],
       voterReport: node.options.config.isController ? node.reports.own : null,
+      voterView: isToLeader && state.hasFetched ? null : node.voterView,
     };
     const sentAt = currentAwakeMoment(node.ports);
     const call = new FetchCall(this, this.ticketInFlight, peer, state, fetchOffset, checked, sentAt);

@@ -37,6 +37,8 @@ export interface RaftListener {
   onContactRestored?(): void;
   /** End offset of the records that the listener has applied (exclusive). By default, it is never behind. */
   readonly appliedOffset?: number;
+  /** The controllers that have registered in the applied records. */
+  readonly controllerIds?: readonly number[];
   /**
    * Called when the metadata log or the election state can no longer be stored or understood, so the
    * node must stop. No other call follows.

@@ -9,6 +9,7 @@ import { type LogScanListener, LogScanner } from "./log-scanner.js";
 import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshots/snapshot-store.js";
 import type { VoterHistory } from "./voters/voter-history.js";
 import type { VoterSet } from "./voters/voter-set.js";
+import type { LogPosition } from "./voters/voter-verdict.js";
 
 export interface RaftLogOwner {
   /** Called after whole batches have been appended. */
@@ -77,6 +78,12 @@ export class RaftLog implements ControlRecordSink {
     if (latestEpoch >= 0) return latestEpoch;
     const { latest } = this.snapshots;
     return latest !== null && latest.offset === this.endOffset ? latest.epoch : 0;
+  }
+
+  /** Returns the position of the log if it ended at `offset`. Below its start, the epoch is the latest snapshot's. */
+  positionAt(offset: number): LogPosition {
+    const epoch = this.log.epochs.epochForOffset(offset - 1);
+    return { epoch: epoch >= 0 ? epoch : offset === 0 ? 0 : (this.snapshots.latest?.epoch ?? 0), offset };
   }
 
   /**

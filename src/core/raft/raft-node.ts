@@ -30,13 +30,14 @@ import { SnapshotKeeper } from "./snapshots/snapshot-keeper.js";
 import type { SnapshotContent } from "./snapshots/snapshot-reader.js";
 import { isBootstrapSnapshot, type SnapshotId, SnapshotStore } from "./snapshots/snapshot-store.js";
 import { Standing } from "./standing.js";
-import { LoneVoter } from "./voters/lone-voter.js";
+import { CallerCheck } from "./voters/caller-check.js";
 import { QuorumAdmission } from "./voters/quorum-admission.js";
 import { VoterChanges } from "./voters/voter-changes.js";
 import { VoterHistory } from "./voters/voter-history.js";
 import { VoterPoll } from "./voters/voter-poll.js";
 import { VoterReports } from "./voters/voter-reports.js";
 import { KRAFT_VERSIONS, needsUpdate, type Voter, type VoterSet } from "./voters/voter-set.js";
+import { ownVoterView, type VoterViewField } from "./voters/voter-view.js";
 
 export interface RaftStopListener {
   onRaftStopped(): void;
@@ -79,7 +80,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   readonly localVoter: Voter;
   readonly requestTimeoutMs: number;
   readonly retryBackoffMs: number;
-  private readonly listener: RaftListener;
+  readonly listener: RaftListener;
   private readonly elections: Elections;
   readonly voterPoll: VoterPoll;
   private readonly follower: FollowerFetch;
@@ -87,7 +88,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   private phase: "new" | "loading" | "running" | "stopped" = "new";
   /** Requests that arrived while the log was loading. */
   private earlyRequests: RaftRequest[] = [];
-  readonly loneVoter: LoneVoter = new LoneVoter(this);
+  readonly callers: CallerCheck = new CallerCheck(this);
   readonly relayPolls: RelayPolls = new RelayPolls(this);
   readonly relayRoutes: RelayRoutes = new RelayRoutes(this);
   private admission: QuorumAdmission | null = null;
@@ -129,7 +130,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     const peers = new Peers(toPeers, `raft-client-${config.nodeId}`, this.requestTimeoutMs, this);
     this.peers = new QuorumPeers(this.quorum, this.history, this.localVoter, listenerName, peers);
     this.standing = new Standing(this, options.memory);
-    this.quorum.mayStand = () => this.standing.state === "whole" || this.standing.state === "blank";
+    this.quorum.mayStand = () => this.standing.rules.stands;
     this.election = new DurableElection(this);
     this.voterPoll = new VoterPoll(this);
     this.voterChanges = new VoterChanges(this);
@@ -193,6 +194,10 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     return this.history.kraftVersion;
   }
 
+  get voterView(): VoterViewField | null {
+    return ownVoterView(this);
+  }
+
   voterIds(): readonly number[] {
     return this.history.voters.ids;
   }
@@ -226,7 +231,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     const from = content?.id.offset ?? 0;
     this.raftLog.highWatermark = from;
     const stored = this.election.load(log.logStartOffset <= from);
-    if (standing.isLogDamaged) this.reportDamagedLog(from);
+    if (standing.isLogDamaged) this.reportDamagedLog();
     this.admission = new QuorumAdmission(this, (problem) => {
       if (problem === null) this.joinQuorum(stored, content);
       else this.onRaftLogFailed(new StorageError("UNUSABLE", log.directory, problem));
@@ -247,23 +252,35 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   }
 
   /** Throws StorageError if no other node can replace the log. */
-  private reportDamagedLog(snapshotOffset: number): void {
-    const { directory, damage, logStartOffset } = this.log;
-    const detail =
-      damage?.detail ??
-      (logStartOffset > snapshotOffset
-        ? `it starts at offset ${logStartOffset}, but no intact snapshot contains the records before it`
-        : "a batch has the wrong leader epoch");
-    if (this.standing.isAlone) {
-      const message = `The metadata log in ${directory} is damaged: ${detail}. No other controller has a copy. Restore the directory, or run "holdfast recover quorum" with this node's configuration.`;
-      throw new StorageError("DAMAGED", directory, message);
-    }
+  private reportDamagedLog(): void {
+    if (this.standing.isAlone) throw this.lastCopyDamaged();
     const message = "The metadata log is damaged; this node cannot lead the quorum until it has fetched the log again.";
-    this.ports.logger.error(message, { path: directory, detail });
+    this.ports.logger.error(message, { path: this.log.directory, detail: this.damageDetail });
+  }
+
+  onStranded(): void {
+    if (this.standing.isLogDamaged) this.fail(this.lastCopyDamaged());
+  }
+
+  private lastCopyDamaged(): StorageError {
+    const { directory } = this.log;
+    const message = `The metadata log in ${directory} is damaged: ${this.damageDetail}. No other controller has a copy. Restore the directory, or run "holdfast recover quorum" with this node's configuration.`;
+    return new StorageError("DAMAGED", directory, message);
+  }
+
+  /** Until a damaged log is replaced, the high watermark is the offset of the snapshot. */
+  private get damageDetail(): string {
+    const { damage, logStartOffset } = this.log;
+    if (damage !== null) return damage.detail;
+    return logStartOffset > this.highWatermark
+      ? `it starts at offset ${logStartOffset}, but no intact snapshot contains the records before it`
+      : "a batch has the wrong leader epoch";
   }
 
   private joinQuorum(stored: ElectionState, content: SnapshotContent | null): void {
     this.phase = "running";
+    // A leader announces itself to a silent voter twice within the fetch timeout.
+    this.standing.listensUntilMs = this.clock.nowMs() + this.quorum.times.fetchTimeoutMs;
     this.quorum.initialize(stored, this.raftLog.lastFetchedEpoch, this.clock.nowMs());
     if (content !== null && !isBootstrapSnapshot(content.id)) this.deliverSnapshot(content);
     if (!this.isRunning) return;
@@ -380,6 +397,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     if (this.phase !== "running") return;
     const now = this.clock.nowMs();
     const pollAtMs = this.voterPoll.poll(now);
+    if (this.phase !== "running") return;
     this.standing.poll();
     this.resignIfUnreachable(now);
     this.changeState(now);

@@ -1,5 +1,5 @@
 import { ZERO_UUID } from "../base/uuid.js";
-import type { NodeConfig } from "../config/node-config.js";
+import type { HostPort, NodeConfig } from "../config/node-config.js";
 import { livenessTimes } from "./liveness-times.js";
 import type { QuorumTimeouts } from "./quorum.js";
 import type { VoterRecord } from "./voters/voter-file.js";
@@ -67,4 +67,15 @@ export function localEndpoints(config: NodeConfig): RaftEndpoint[] {
     const host = isWildcard ? (own?.host ?? "localhost") : listener.host;
     return [{ name, host, port: listener.port === 0 ? (own?.port ?? 0) : listener.port }];
   });
+}
+
+/** Returns `controller.quorum.bootstrap.servers` without the `own` endpoints of a controller. */
+export function otherBootstrapServers(config: NodeConfig, own: readonly HostPort[]): HostPort[] {
+  return config.quorumBootstrapServers.filter(
+    (server) => !config.isController || !own.some((endpoint) => isSameAddress(endpoint, server)),
+  );
+}
+
+export function isSameAddress(a: HostPort, b: HostPort): boolean {
+  return a.host === b.host && a.port === b.port;
 }

@@ -12,12 +12,12 @@ import type { FetchService } from "./fetch-service.js";
 import type { RaftRequest } from "./raft-request.js";
 import type { RelayRoutes } from "./relay/relay-routes.js";
 import { type SnapshotServiceOwner, serveFetchSnapshot } from "./snapshots/snapshot-service.js";
-import type { LoneVoter } from "./voters/lone-voter.js";
+import type { CallerCheck } from "./voters/caller-check.js";
 import type { VoterChanges } from "./voters/voter-changes.js";
 
 /** The parts of `RaftNode` that the request handlers use. */
 export interface RaftServices extends ElectionRequestsOwner, DescribeQuorumOwner, SnapshotServiceOwner {
-  readonly loneVoter: LoneVoter;
+  readonly callers: CallerCheck;
   readonly relayRoutes: RelayRoutes;
   readonly fetches: FetchService;
   readonly voterChanges: VoterChanges;
@@ -25,7 +25,7 @@ export interface RaftServices extends ElectionRequestsOwner, DescribeQuorumOwner
 
 /** Passes a request to its handler. */
 export function serveRaft(node: RaftServices, request: RaftRequest): void {
-  if (node.loneVoter.isFromOtherQuorum(request)) {
+  if (!node.callers.admits(request)) {
     request.respond({ errorCode: ErrorCode.INCONSISTENT_VOTER_SET });
     return;
   }

@@ -7,37 +7,27 @@ import type { AwakeClock } from "./awake-clock.js";
 import type { ElectionState } from "./election/election-state.js";
 import type { Quorum } from "./quorum.js";
 import type { RaftLog } from "./raft-log.js";
-import type { VoterMemory } from "./raft-options.js";
+import type { RaftOptions, VoterMemory } from "./raft-options.js";
 import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.js";
+import { EMPTY_VOTER_RECORD, VoterFile, type VoterFileOwner, type VoterRecord } from "./voters/voter-file.js";
+import type { VoterSet } from "./voters/voter-set.js";
 import {
-  EMPTY_VOTER_RECORD,
+  CONDUCT_RULES,
+  type Conduct,
+  conductOf,
+  type FileFacts,
+  isAhead,
+  isOnlyVoter,
+  type LoggedVoters,
   type LogPosition,
-  VoterFile,
-  type VoterFileOwner,
-  type VoterRecord,
-} from "./voters/voter-file.js";
-
-/**
- * How far a node can keep the promises that it made before its restart.
- *
- * | state    | the node                                   | votes for               | stands | fetches |
- * |----------|--------------------------------------------|-------------------------|--------|---------|
- * | whole    | has lost nothing                           | logs as long as its own | yes    | yes     |
- * | blank    | is new, or has a new disk                  | empty logs              | yes    | no      |
- * | short    | lacks records, but knows how far they went | logs that reach so far  | no     | yes     |
- * | amnesiac | does not know what it promised             | nobody                  | no     | no      |
- *
- * A blank node becomes whole when it helps to found a cluster, and amnesiac when it meets an
- * existing one. An amnesiac node becomes short once `VoterPoll` has learned what it may have
- * promised. A short node becomes whole when it has caught up.
- *
- * A replaced disk is intact, but has missed what its successor promised. Every majority has a voter
- * that the successor has polled, and that names the new directory. The old one then becomes amnesiac.
- *
- * A restored cluster begins with empty logs too, but must not elect a new disk, whose first records
- * would be those of an empty cluster. So the empty log of a restored node counts as one record of epoch 0.
- */
-export type StandingState = "whole" | "blank" | "short" | "amnesiac";
+  NO_RECORDS,
+  type StandingState,
+  startVerdict,
+  type VoteFacts,
+  type VoterFacts,
+  type VoteVerdict,
+  voteVerdict,
+} from "./voters/voter-verdict.js";
 
 /** Number of other voters whose directories fit into the voter file. */
 const MAX_DIRECTORIES = 8;
@@ -45,6 +35,7 @@ const MAX_DIRECTORIES = 8;
 /** The part of `RaftNode` that `Standing` uses. */
 export interface StandingOwner {
   readonly ports: Ports;
+  readonly options: RaftOptions;
   readonly clock: AwakeClock;
   readonly log: Log;
   readonly raftLog: RaftLog;
@@ -55,12 +46,23 @@ export interface StandingOwner {
   fail(error: DiskError): void;
 }
 
-/** Keeps a node that has lost its vote or a part of its log from breaking what it promised. */
+/**
+ * Keeps a node that has lost its vote or a part of its log from breaking what it promised. It holds the facts for the
+ * rules in voter-verdict.ts.
+ *
+ * A replaced disk is intact, but has missed what its successor promised. Every majority has a voter
+ * that the successor has polled, and that names the new directory. The old one then becomes amnesiac.
+ *
+ * A restored cluster begins with empty logs too, but must not elect a new disk, whose first records
+ * would be those of an empty cluster. So the empty log of a restored node counts as one record of epoch 0.
+ */
 export class Standing implements VoterFileOwner {
   /** Whether the log is damaged. It is replaced, and set aside, once a leader can send it again. */
   isLogDamaged = false;
   /** Whether the log may be an old copy, and no leader has been seen since. If this node leads, all logs were such. */
   mayHaveGoneBack = false;
+  /** Time by which a leader that counts this node as a voter has announced itself, if it can. */
+  listensUntilMs: number = Number.POSITIVE_INFINITY;
   private readonly node: StandingOwner;
   private readonly file: VoterFile;
   private readonly memory: VoterMemory;
@@ -76,6 +78,7 @@ export class Standing implements VoterFileOwner {
   /** The directories with which other voters have joined, by node id. */
   private directories: Readonly<Record<number, Uuid>>;
   private renewedDiskId: Uuid | undefined;
+  private onlyVoterSince: LogPosition | undefined;
   private isSaving = false;
 
   constructor(node: StandingOwner, memory: VoterMemory) {
@@ -105,6 +108,46 @@ export class Standing implements VoterFileOwner {
     if (this.isAmnesiac) return "amnesiac";
     if (this.isBlank) return "blank";
     return this.claim === null && !this.isLogDamaged ? "whole" : "short";
+  }
+
+  get facts(): VoterFacts {
+    const { quorum, raftLog, options, clock } = this.node;
+    return {
+      local: quorum.local,
+      state: this.state,
+      voters: quorum.voters,
+      isController: options.config.isController,
+      isDynamic: raftLog.history.kraftVersion > 0 || options.config.quorumVoters.length === 0,
+      hasListened: clock.nowMs() >= this.listensUntilMs,
+    };
+  }
+
+  get conduct(): Conduct {
+    return conductOf(this.facts);
+  }
+
+  get rules(): (typeof CONDUCT_RULES)[Conduct] {
+    return CONDUCT_RULES[this.conduct];
+  }
+
+  /** The voters in this node's log. A damaged log is not read, so any other log has later ones. */
+  get loggedVoters(): LoggedVoters {
+    return { end: this.isLogDamaged ? NO_RECORDS : this.ownPosition, voters: this.node.quorum.voters };
+  }
+
+  /** The position at which this node became the only voter; null if it is not, or is catching up. */
+  get aloneSince(): LogPosition | null {
+    const { quorum, raftLog } = this.node;
+    if (this.state === "short" || !isOnlyVoter(quorum.voters, quorum.local)) return null;
+    // A snapshot hides where the voters' record was, so the voter file keeps the first result.
+    const { votersOffset } = raftLog.history;
+    const offset = votersOffset === null ? (raftLog.snapshots.latest?.offset ?? 0) : votersOffset + 1;
+    return this.onlyVoterSince ?? raftLog.positionAt(offset);
+  }
+
+  /** Whether this node knows of records that its log lacks. */
+  get lacksRecords(): boolean {
+    return this.isLogDamaged || (this.claim !== null && isAhead(this.claim, this.ownPosition));
   }
 
   /** End of the log that this node answers for, which may be beyond the log that it has. */
@@ -144,11 +187,13 @@ export class Standing implements VoterFileOwner {
     const hasOtherEnd =
       stored.endOffset > log.logStartOffset && log.epochs.epochForOffset(stored.endOffset - 1) !== stored.lastEpoch;
     this.isLogDamaged = !isLogUsable || log.damage !== null || hasOtherEpochs || hasOtherEnd;
-    if (memory.record === null) {
-      this.isBlank = found?.epoch === 0 && raftLog.endOffset === 0 && !this.isLogDamaged;
-      this.isAmnesiac = !this.isBlank && (memory.wasListed || found === null || this.isLogDamaged);
-    }
-    if (memory.isCopy && !this.isBlank && !stored.isTrusted) this.isAmnesiac = true;
+    const isUnused = found?.epoch === 0 && raftLog.endOffset === 0;
+    const raftFiles = found === null || this.isLogDamaged ? "damaged" : isUnused ? "unused" : "intact";
+    const state = startVerdict({ voterFile: voterFileState(memory), isCopy: memory.isCopy, raftFiles });
+    this.isBlank = state === "blank";
+    this.isAmnesiac = state === "amnesiac";
+    // Apache Kafka may have changed the voters since the voter file was written.
+    this.onlyVoterSince = this.isAmnesiac ? undefined : stored.aloneSince;
     this.mayHaveGoneBack = this.isAmnesiac;
     if (this.isAmnesiac) this.renewedDiskId = randomUuid(this.node.ports.random);
     if (this.isLogDamaged) this.raiseClaim({ epoch: stored.lastEpoch, offset: stored.endOffset });
@@ -157,10 +202,10 @@ export class Standing implements VoterFileOwner {
     return this.isLogDamaged ? { ...this.election, leaderId: null } : this.election;
   }
 
-  /** Whether no other node can have what this one has lost. */
+  /** Whether no other node can have what this one has lost. An amnesiac node of a dynamic quorum must ask first. */
   get isAlone(): boolean {
-    const { quorum } = this.node;
-    return quorum.voters.isVoter(quorum.local) && Math.max(quorum.voters.size, this.stored.voterCount) === 1;
+    const { voters, local, isDynamic } = this.facts;
+    return isOnlyVoter(voters, local) && this.stored.voterCount <= 1 && !(isDynamic && this.isAmnesiac);
   }
 
   /** Writes the voter file of this run. */
@@ -172,10 +217,12 @@ export class Standing implements VoterFileOwner {
     this.file.close();
   }
 
-  /** Returns whether this node may vote for a candidate with this log, if the log is up to date. */
-  mayVote(epoch: number, candidate: LogPosition, isPreVote: boolean): boolean {
-    if (this.isBlank && candidate.offset > 0 && isAhead(candidate, this.ownPosition)) this.forget();
-    return !this.isAmnesiac && (isPreVote || epoch > this.votedUpTo);
+  /** Returns what this node thinks of a candidate. One with records shows a blank node that the cluster exists. */
+  judge(request: Pick<VoteFacts, "candidate" | "candidateEnd" | "epoch" | "isPreVote">): VoteVerdict {
+    const { candidateEnd } = request;
+    if (this.isBlank && candidateEnd.offset > 0 && isAhead(candidateEnd, this.ownPosition)) this.forget();
+    const { state, position, votedUpTo } = this;
+    return voteVerdict({ ...request, state, position, votedUpTo, voters: this.node.quorum.voters });
   }
 
   /** Calls `done` once the voter file has `election`. */
@@ -196,8 +243,12 @@ export class Standing implements VoterFileOwner {
    * Records the disk id that a voter has named in a poll, unless a dynamic quorum has it in its log. Calls `done` once
    * the voter file has it.
    */
-  noteDirectory(voterId: number, directoryId: Uuid, done: () => void): void {
-    const { voters } = this.node.quorum;
+  noteDirectory(
+    voterId: number,
+    directoryId: Uuid,
+    done: () => void,
+    voters: VoterSet = this.node.quorum.voters,
+  ): void {
     const known = Object.entries({ ...this.directories, [voterId]: directoryId }).filter(
       ([id, directory]) => directory !== ZERO_UUID && (voters.find(Number(id))?.directoryId ?? directory) !== directory,
     );
@@ -225,7 +276,24 @@ export class Standing implements VoterFileOwner {
     return true;
   }
 
+  /** Called when the only voter learns of other voters, from a log that reaches `end`. */
+  onOtherVoters(end: LogPosition): void {
+    if (this.isAmnesiac && !isAhead(end, this.position)) return;
+    this.forget();
+    // After a restart, the claim keeps the node from leading until somebody has named the voters again.
+    this.raiseClaim(end);
+    this.save();
+  }
+
+  /** Makes the next start set this node's logs aside, and follow a log that reaches `end`. */
+  giveUpHistory(end: LogPosition): void {
+    this.file.saveNow({ ...this.currentRecord(), rejoinAt: end });
+  }
+
   private forget(): void {
+    const { ports, raftLog } = this.node;
+    // An initial voter that is formatted again has the id of its former directory.
+    if (this.isBlank && raftLog.history.kraftVersion > 0) this.renewedDiskId = randomUuid(ports.random);
     this.isBlank = false;
     this.isAmnesiac = true;
     this.node.pollSoon();
@@ -248,11 +316,10 @@ export class Standing implements VoterFileOwner {
 
   /** Called after a fetch. A leader that knows its high watermark has everything that was committed. */
   onFetched(leaderHighWatermark: number): void {
-    const { quorum } = this.node;
     if (leaderHighWatermark > 0) this.mayHaveGoneBack = false;
     if (this.state === "whole" || leaderHighWatermark <= 0 || this.durableOffset < leaderHighWatermark) return;
-    // An observer has no promises to keep.
-    if (!quorum.voters.isVoter(quorum.local)) this.isAmnesiac = false;
+    // A broker has no promises to keep.
+    if (this.conduct === "follow") this.isAmnesiac = false;
     if (!this.isAmnesiac) this.becomeWhole();
   }
 
@@ -311,11 +378,14 @@ export class Standing implements VoterFileOwner {
     const diskId = this.renewedDiskId;
     const standing = { election, isBlank, isAmnesiac, claim, votedUpTo, diskId, directories, isTrusted: false };
     if (this.isLogDamaged) return { ...stored, ...standing };
+    // Until the node has joined, it has not read the voters in its log.
+    if (this.node.isRunning) this.onlyVoterSince = this.aloneSince ?? undefined;
     const known = Math.max(raftLog.highWatermark, this.file.durable.highWatermark);
     // A loaded log counts as unsynced until it has been synced again, but its promises still hold.
     const promised = Math.min(this.file.durable.endOffset, log.logEndOffset);
     return {
       ...standing,
+      aloneSince: this.onlyVoterSince,
       ...this.describeLog(Math.max(log.flushedOffset, promised)),
       highWatermark: Math.min(known, raftLog.endOffset),
       snapshotOffset: keeper.latestStamp?.offset ?? -1,
@@ -332,8 +402,7 @@ export class Standing implements VoterFileOwner {
   ): Pick<VoterRecord, "startOffset" | "endOffset" | "lastEpoch" | "epochsChecksum"> {
     const { log, raftLog } = this.node;
     const startOffset = log.logStartOffset;
-    const epoch = log.epochs.epochForOffset(endOffset - 1);
-    const lastEpoch = epoch >= 0 ? epoch : endOffset === 0 ? 0 : (raftLog.snapshots.latest?.epoch ?? 0);
+    const lastEpoch = raftLog.positionAt(endOffset).epoch;
     return { startOffset, endOffset, lastEpoch, epochsChecksum: epochsChecksum(log, startOffset, endOffset) };
   }
 
@@ -342,9 +411,11 @@ export class Standing implements VoterFileOwner {
   }
 }
 
-/** Returns whether the log that ends at `a` is more up to date than the one that ends at `b`. */
-export function isAhead(a: LogPosition, b: LogPosition): boolean {
-  return a.epoch > b.epoch || (a.epoch === b.epoch && a.offset > b.offset);
+function voterFileState({ record, wasListed }: VoterMemory): FileFacts["voterFile"] {
+  if (record === null) return wasListed ? "lost" : "none";
+  if (record.isAmnesiac) return "amnesiac";
+  if (record.isBlank) return "blank";
+  return record.isTrusted ? "trusted" : "intact";
 }
 
 function epochsChecksum(log: Log, after: number, end: number): number {

@@ -4,9 +4,9 @@ import { bootstrapRecords } from "../metadata/bootstrap.js";
 import { DEFAULT_METADATA_VERSION } from "../metadata/feature-levels.js";
 import { DiskError, type Random } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { formatDirectory } from "../storage/directories/directory-owner.js";
+import { formatDirectory, readFormat } from "../storage/directories/directory-owner.js";
 import { makeDurableDirectory } from "../storage/directories/durable-directory.js";
-import { META_PROPERTIES, readMetaProperties } from "../storage/directories/meta-properties.js";
+import { META_PROPERTIES } from "../storage/directories/meta-properties.js";
 import { rejectUnfinishedRestore } from "../storage/directories/unfinished-restore.js";
 import { StorageError } from "../storage/storage-error.js";
 import {
@@ -123,7 +123,7 @@ export function formatNode(options: FormatOptions, ports: FormatPorts): Formatte
  */
 function checkDirectory(path: string, options: FormatOptions, ports: FormatPorts): Uuid | null {
   const { disk } = ports;
-  const meta = disk.exists(path) ? readMetaProperties(disk, path) : null;
+  const meta = readFormat(disk, path);
   if (meta === null) return null;
   if (!options.ignoreFormatted) {
     throw new StorageError(

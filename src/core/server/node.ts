@@ -34,6 +34,7 @@ import { freeFullDisks } from "./full-disk.js";
 import { FailedJobs } from "./health/failed-jobs.js";
 import type { NodeHealth } from "./health/node-health.js";
 import { LogLevels } from "./log-levels.js";
+import { setLoneHistoryAside } from "./lone-history.js";
 import { MetadataDelay } from "./metadata-delay.js";
 import { MetadataSnapshots } from "./metadata-snapshots.js";
 import { NodeListeners, type NodeListenersHost } from "./node-listeners.js";
@@ -91,6 +92,11 @@ export class HoldfastNode
     assert(this.phase === "new", "a node can be started only once");
     const { config, options, ports, disk, loggers, loader, delay, listeners } = this;
     const erasures = config.isBroker ? freeFullDisks(ports, config) : [];
+    try {
+      setLoneHistoryAside(ports, config);
+    } catch (error) {
+      throw asStorageError(error);
+    }
     const failures = new DirectoryFailures(ports, config, {
       parts: () => this.parts,
       isRunning: () => this.phase === "started",
@@ -361,6 +367,10 @@ export class HoldfastNode
 
   get appliedOffset(): number {
     return this.loader.image.offset + 1;
+  }
+
+  get controllerIds(): number[] {
+    return [...this.loader.image.cluster.controllers.keys()];
   }
 
   onContactRestored(): void {

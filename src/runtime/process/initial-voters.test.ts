@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import { checkFormatOnServe, type InitialControllers, resolveInitialVoters } from "./initial-voters.js";
+import {
+  checkFormatOnServe,
+  type InitialControllers,
+  outgrownFounderAdvice,
+  resolveInitialVoters,
+} from "./initial-voters.js";
 import { StartFailure } from "./start-failure.js";
 
 const DYNAMIC = { "controller.quorum.bootstrap.servers": "a:9093,b:9093" };
@@ -70,7 +75,22 @@ test("serve formats empty directories unless the node is a controller without in
   checkFormatOnServe(controller(STATIC), () => false);
   checkFormatOnServe(BROKER, () => false);
   checkFormatOnServe(controller(DYNAMIC), () => true);
-  assert.throws(() => checkFormatOnServe(controller(DYNAMIC), () => false), /is not formatted.*--standalone/);
+  assert.throws(
+    () => checkFormatOnServe(controller(DYNAMIC), () => false),
+    /is not formatted.*with --no-initial-controllers to join.*--standalone/,
+  );
+});
+
+test("a node that would found a second cluster on an empty volume names the initial controllers to set", () => {
+  const voters = [1, 2].map((id) => {
+    const endpoints = [{ name: "CONTROLLER", host: `kafka-${id}`, port: 9093 }];
+    return { id, directoryId: `directory-${id}`, endpoints, kraftVersions: { min: 0, max: 1 } };
+  });
+  const all = "1@kafka-1:9093:directory-1,2@kafka-2:9093:directory-2";
+  assert.ok(outgrownFounderAdvice("1@kafka-1:9093:directory-1", voters)?.endsWith(`KAFKA_INITIAL_CONTROLLERS=${all}`));
+  assert.equal(outgrownFounderAdvice("1@kafka-1:9093:directory-1", voters.slice(0, 1)), null);
+  assert.equal(outgrownFounderAdvice(all, voters), null);
+  assert.equal(outgrownFounderAdvice(false, voters), null);
 });
 
 test("invalid option combinations are rejected with a suggested fix", () => {

@@ -1,7 +1,9 @@
+import { hostPortText } from "../../core/base/network-address.js";
 import { isUuid } from "../../core/base/uuid.js";
 import { parseHostPort } from "../../core/config/listeners.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { localEndpoints } from "../../core/raft/raft-options.js";
+import type { Voter } from "../../core/raft/voters/voter-set.js";
 import type { InitialVoter } from "../../core/server/bootstrap-file.js";
 import type { InitialVoters } from "../../core/server/format.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
@@ -59,8 +61,28 @@ export function resolveInitialVoters(config: NodeConfig, options: InitialControl
 export function checkFormatOnServe(config: NodeConfig, isFormatted: (directory: string) => boolean): void {
   if (!config.isController || config.quorumVoters.length > 0 || isFormatted(config.metadataLogDir)) return;
   throw new StartFailure(
-    `${config.metadataLogDir} is not formatted, and ${VOTERS} is not set, so the quorum is dynamic: run \`holdfast format\` with --standalone, --initial-controllers or --no-initial-controllers.`,
+    `${config.metadataLogDir} is not formatted, and ${VOTERS} is not set, so the quorum is dynamic: run \`holdfast format\` with --no-initial-controllers to join an existing cluster. Use --standalone or --initial-controllers only for a new cluster.`,
     ExitCode.failure,
+  );
+}
+
+/**
+ * Returns a warning if an empty volume would be formatted for a single voter, although the quorum has more. Returns
+ * null otherwise.
+ */
+export function outgrownFounderAdvice(
+  initialControllers: InitialControllers["initialControllers"],
+  voters: readonly Voter[],
+): string | null {
+  if (typeof initialControllers !== "string" || voters.length < 2) return null;
+  if (initialControllers.split(",").filter((entry) => entry.trim() !== "").length > 1) return null;
+  const entries = voters.map(
+    ({ id, endpoints: [{ host, port }], directoryId }) => `${id}@${hostPortText(host, port)}:${directoryId}`,
+  );
+  return (
+    `KAFKA_INITIAL_CONTROLLERS names only this node, but the quorum has ${voters.length} voters. ` +
+    "If this node loses its volume while it cannot reach them, it founds a second cluster. " +
+    `Set CLUSTER_ID to this cluster's id, and KAFKA_INITIAL_CONTROLLERS=${entries.join(",")}`
   );
 }
 

@@ -9,6 +9,7 @@ import type { TieredStorage } from "../../core/ports/remote-store.js";
 import type { LogLevelName } from "../../core/server/log-levels.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
+import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { processDescriptors } from "../disk/descriptors.js";
 import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.js";
@@ -32,7 +33,7 @@ import { containsBugs, crashReport } from "./bugs.js";
 import { machineProblem, reportEnd } from "./end-report.js";
 import { checkClusterId, formatDirectories } from "./format-command.js";
 import { heapMeter } from "./heap-meter.js";
-import { checkFormatOnServe, type InitialControllers } from "./initial-voters.js";
+import { checkFormatOnServe, type InitialControllers, outgrownFounderAdvice } from "./initial-voters.js";
 import { LOG_LEVELS } from "./logger.js";
 import { createNodePorts, type NodePorts } from "./ports.js";
 import { processLimits, processUsage } from "./process-usage.js";
@@ -79,6 +80,7 @@ export class NodeProcess {
   private readonly registryOptions: RegistryOptions;
   private registry: LazyRegistry | null = null;
   private http: HttpServer | null = null;
+  private readonly initialControllers: InitialControllers["initialControllers"];
   private isStopping = false;
   private readonly onReady: () => void;
 
@@ -97,6 +99,7 @@ export class NodeProcess {
     if (options.clusterId !== undefined) checkClusterId(options.clusterId);
     const loaded = loadConfig(options);
     this.config = loaded.config;
+    this.initialControllers = options.initialControllers;
     const isSynced = this.config.boolean("holdfast.sync");
     this.permit = takeFaultPermit(process.env);
     const network = loadNetworkSettings(loaded);
@@ -116,8 +119,11 @@ export class NodeProcess {
     if (options.clusterId !== undefined) {
       const { disk } = this.ports;
       const hasQuorum = options.initialControllers !== undefined;
-      if (!hasQuorum) checkFormatOnServe(this.config, (directory) => disk.exists(`${directory}/${META_PROPERTIES}`));
-      const isNew = !disk.exists(`${this.config.metadataLogDir}/${META_PROPERTIES}`);
+      // The node restores a lost meta.properties from the inventory.
+      const isNew = ![META_PROPERTIES, INVENTORY_FILE].some((name) =>
+        disk.exists(`${this.config.metadataLogDir}/${name}`),
+      );
+      if (!hasQuorum) checkFormatOnServe(this.config, () => !isNew);
       if (isNew && (hasQuorum || loaded.scramUsers.length > 0))
         formatDirectories({ ...options, clusterId: options.clusterId, ignoreFormatted: true });
     }
@@ -233,6 +239,8 @@ export class NodeProcess {
       startMs: Math.round(performance.now()),
       megabytes: Math.round(processDescriptors().open(() => process.memoryUsage.rss()) / 1048576),
     });
+    const advice = outgrownFounderAdvice(this.initialControllers, this.node.raft?.history.voters.voters ?? []);
+    if (advice !== null) this.ports.logger.warn(advice, { component: "process" });
     this.onReady();
   }
 

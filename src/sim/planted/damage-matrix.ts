@@ -72,9 +72,9 @@ export const MATRIX_BUGS: readonly MatrixBug[] = [
     cases: /^directory\/(old|recent)-copy\/.*\/(clean|kill)\/lag-healthy-last/,
     plant: () =>
       replaceMethod(Standing, "load", (original) => {
-        return function load(this: { memory: VoterMemory; isAmnesiac: boolean }, ...args: never[]): unknown {
-          this.memory = { ...this.memory, isCopy: false };
-          this.isAmnesiac = false;
+        return function load(this: { memory: VoterMemory }, ...args: never[]): unknown {
+          const { record } = this.memory;
+          this.memory = { ...this.memory, isCopy: false, record: record && { ...record, isAmnesiac: false } };
           return original.apply(this, args);
         };
       }),

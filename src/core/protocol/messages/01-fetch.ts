@@ -30,7 +30,8 @@
  * With `cleaning` and `compaction`, the replicas agree on which of these may go (tombstone-agreement.ts).
  * With `kept`, a leader names the removed records that the follower must keep for `holdfast undo`.
  * With `wantsEmptyBatches`, a backup gets the batches without records that consumers are spared.
- * In the metadata quorum, `voterReport` has a voter's clock and configs, and `knownDirectoryId` is as in Vote.
+ * In the metadata quorum, `voterReport` has a voter's clock and configs, and `knownDirectoryId` and `voterView` are
+ * as in Vote.
  */
 import {
   array,
@@ -47,6 +48,7 @@ import {
   uuid,
   type Value,
 } from "../schema.js";
+import { VOTER_VIEW } from "../voter-view-field.js";
 
 export const FetchRequest = message("FetchRequest", "4-18", "12+", {
   clusterId: string("12+", { nullable: "12+", default: null, tag: 0, ignorable: true }),
@@ -98,6 +100,7 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
     defaultReplicationFactor: int16("12+", { default: 3, tag: 0 }),
   }),
   wantsEmptyBatches: bool("12+", { tag: 10_004 }),
+  voterView: struct("12+", { nullable: "12+", default: null, ignorable: true, tag: 10_005 }).of(VOTER_VIEW),
 });
 export type FetchRequest = Value<typeof FetchRequest>;
 

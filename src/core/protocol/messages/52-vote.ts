@@ -8,9 +8,10 @@
  *
  * `voterLog` is a Holdfast extension for a voter that has lost its state (see `VoterPoll`). With
  * `knownDirectoryId`, a voter names the directory with which it last saw the other one join (see
- * `Standing`). Apache Kafka ignores unknown tags.
+ * `Standing`). `voterView` has the voters in the sender's log. Apache Kafka ignores unknown tags.
  */
 import { array, bool, int16, int32, int64, message, string, struct, uint16, uuid, type Value } from "../schema.js";
+import { VOTER_VIEW } from "../voter-view-field.js";
 
 export const VoteRequest = message("VoteRequest", "0-2", "0+", {
   clusterId: string("0+", { nullable: "0+", default: null }),
@@ -29,6 +30,7 @@ export const VoteRequest = message("VoteRequest", "0-2", "0+", {
     }),
   }),
   knownDirectoryId: uuid("0+", { tag: 10_000 }),
+  voterView: struct("0+", { nullable: "0+", default: null, ignorable: true, tag: 10_001 }).of(VOTER_VIEW),
 });
 export type VoteRequest = Value<typeof VoteRequest>;
 
@@ -56,5 +58,6 @@ export const VoteResponse = message("VoteResponse", "0-2", "0+", {
     directoryId: uuid("0+", { tag: 0 }),
   }),
   knownDirectoryId: uuid("0+", { tag: 10_001 }),
+  voterView: struct("0+", { nullable: "0+", default: null, ignorable: true, tag: 10_002 }).of(VOTER_VIEW),
 });
 export type VoteResponse = Value<typeof VoteResponse>;

@@ -7,8 +7,10 @@
  *
  * `relayFor` and `relayed` are Holdfast extensions. With them and without topics, a voter that nobody can connect to
  * asks for the receiver's next request to it, and delivers its response to the previous one (decision 84).
+ * `voterView` is as in Vote.
  */
 import { array, bytes, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
+import { VOTER_VIEW } from "../voter-view-field.js";
 
 const RELAYED_FRAME = { ticket: uuid("1+"), frame: bytes("1+") };
 
@@ -31,6 +33,7 @@ export const BeginQuorumEpochRequest = message("BeginQuorumEpochRequest", "0-1",
   }),
   relayFor: int32("1+", { default: -1, tag: 10_000 }),
   relayed: struct("1+", { nullable: "1+", default: null, tag: 10_001 }).of(RELAYED_FRAME),
+  voterView: struct("1+", { nullable: "1+", default: null, ignorable: true, tag: 10_002 }).of(VOTER_VIEW),
 });
 export type BeginQuorumEpochRequest = Value<typeof BeginQuorumEpochRequest>;
 export type RelayedFrame = NonNullable<BeginQuorumEpochRequest["relayed"]>;

@@ -5,8 +5,11 @@
  * - 0: first version
  * - 1: flexible; request adds preferredCandidates and leaderEndpoints; drops preferredSuccessors;
  *   response adds nodeEndpoints (tagged)
+ *
+ * `voterView` is a Holdfast extension, as in Vote.
  */
-import { array, int16, int32, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
+import { VOTER_VIEW } from "../voter-view-field.js";
 
 export const EndQuorumEpochRequest = message("EndQuorumEpochRequest", "0-1", "1+", {
   clusterId: string("0+", { nullable: "0+", default: null }),
@@ -28,6 +31,7 @@ export const EndQuorumEpochRequest = message("EndQuorumEpochRequest", "0-1", "1+
     host: string("1+"),
     port: uint16("1+"),
   }),
+  voterView: struct("1+", { nullable: "1+", default: null, ignorable: true, tag: 10_000 }).of(VOTER_VIEW),
 });
 export type EndQuorumEpochRequest = Value<typeof EndQuorumEpochRequest>;
 

@@ -8,8 +8,10 @@ import type { QuorumPeers } from "../quorum-peers.js";
 import type { RaftLog } from "../raft-log.js";
 import type { RaftOptions } from "../raft-options.js";
 import type { RaftRequest } from "../raft-request.js";
-import { isAhead, type Standing } from "../standing.js";
-import type { RaftEndpoint, ReplicaKey, Voter } from "../voters/voter-set.js";
+import type { Standing } from "../standing.js";
+import type { RaftEndpoint, Voter } from "../voters/voter-set.js";
+import { isAhead } from "../voters/voter-verdict.js";
+import type { VoterViewField } from "../voters/voter-view.js";
 import type { DurableElection } from "./durable-election.js";
 
 /** The part of `RaftNode` that the election request handlers use. */
@@ -22,6 +24,7 @@ export interface ElectionRequestsOwner {
   readonly peers: QuorumPeers;
   readonly election: DurableElection;
   readonly standing: Standing;
+  readonly voterView: VoterViewField | null;
 }
 
 interface PartitionLike {
@@ -93,8 +96,9 @@ export function serveVote(node: ElectionRequestsOwner, request: RaftRequest<type
   }
   const directoryId = node.standing.diskId;
   const voterLog = { lastEpoch: position.epoch, endOffset: position.offset, isReliable, directoryId };
+  const { voterView } = node;
   node.standing.noteDirectory(replicaId, replicaDirectoryId, () =>
-    node.election.reply(request, { ...response, voterLog }),
+    node.election.reply(request, { ...response, voterLog, voterView }),
   );
 }
 
@@ -114,22 +118,11 @@ function decideVote(node: ElectionRequestsOwner, voterId: number, partition: Vot
   if (replicaEpoch > quorum.epoch) quorum.becomeUnattached(replicaEpoch, null, now);
   if (isMisdirected(node, voterId, partition.voterDirectoryId)) return [ErrorCode.INVALID_VOTER_KEY, false];
   const theirs = { epoch: lastOffsetEpoch, offset: lastOffset };
-  if (!node.standing.mayVote(replicaEpoch, theirs, preVote)) return [ErrorCode.NONE, false];
-  const { position } = node.standing;
-  const hasLongerLog = isAhead(theirs, position);
   const candidate = { id: replicaId, directoryId: partition.replicaDirectoryId };
-  const isUpToDate = !isAhead(position, theirs) || isOnlyVoter(node, candidate);
-  return [ErrorCode.NONE, quorum.vote(candidate, isUpToDate, hasLongerLog, preVote, now)];
-}
-
-/**
- * Returns whether this node's log makes the candidate the only voter, so that none of it was committed without the
- * candidate. If the candidate has missed this node's removal, it needs this vote, and no other node can be elected.
- */
-function isOnlyVoter({ raftLog, standing }: ElectionRequestsOwner, candidate: ReplicaKey): boolean {
-  const { voters } = raftLog.history;
-  // A damaged log may have lost later voters.
-  return standing.state === "whole" && voters.size === 1 && voters.isVoter(candidate);
+  const verdict = node.standing.judge({ candidate, candidateEnd: theirs, epoch: replicaEpoch, isPreVote: preVote });
+  if (verdict === "abstain") return [ErrorCode.NONE, false];
+  const hasLongerLog = isAhead(theirs, node.standing.position);
+  return [ErrorCode.NONE, quorum.vote(candidate, verdict === "up to date", hasLongerLog, preVote, now)];
 }
 
 /** Handles the announcement of a new leader (Kafka: handleBeginQuorumEpochRequest). */

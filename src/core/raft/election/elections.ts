@@ -16,6 +16,7 @@ import type { Leader } from "../states/leader.js";
 import type { Prospective } from "../states/prospective.js";
 import type { Resigned } from "../states/resigned.js";
 import type { Voter } from "../voters/voter-set.js";
+import type { VoterViewField } from "../voters/voter-view.js";
 import type { DurableElection } from "./durable-election.js";
 import { onlyPartition } from "./election-requests.js";
 
@@ -28,6 +29,7 @@ export interface ElectionsOwner {
   readonly quorum: Quorum;
   readonly raftLog: RaftLog;
   readonly standing: Standing;
+  readonly voterView: VoterViewField | null;
   readonly peers: QuorumPeers;
   readonly election: DurableElection;
   readonly requestTimeoutMs: number;
@@ -119,7 +121,13 @@ export class Elections {
       };
       const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }];
       const knownDirectoryId = node.standing.knownDirectoryOf(id);
-      const body = { clusterId: node.options.clusterId, voterId: id, topics, knownDirectoryId };
+      const body = {
+        clusterId: node.options.clusterId,
+        voterId: id,
+        topics,
+        knownDirectoryId,
+        voterView: node.voterView,
+      };
       const call = new VoteCall(node, peer, id, state);
       // Versions 0 and 1 have no pre-vote, so a voter would treat a pre-vote request as a real vote
       // request.
@@ -147,6 +155,7 @@ export class Elections {
           voterId: id,
           topics: [{ topicName: METADATA_TOPIC, partitions: [partition] }],
           leaderEndpoints: node.localVoter.endpoints.map((each) => ({ ...each })),
+          voterView: node.voterView,
         };
         const call = new EpochCall<typeof Apis.BeginQuorumEpoch>(node, peer, "begin", null);
         this.send(peer, "begin", () => node.quorum.state === state, Apis.BeginQuorumEpoch, body, call);
@@ -183,6 +192,7 @@ export class Elections {
         clusterId: node.options.clusterId,
         topics: [{ topicName: METADATA_TOPIC, partitions: [partition] }],
         leaderEndpoints: node.localVoter.endpoints.map((each) => ({ ...each })),
+        voterView: node.voterView,
       };
       const call = new EpochCall<typeof Apis.EndQuorumEpoch>(node, peer, "end", () => state.unackedVoters.delete(id));
       this.send(peer, "end", () => node.quorum.state === state, Apis.EndQuorumEpoch, body, call);

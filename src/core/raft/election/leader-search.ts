@@ -4,7 +4,7 @@ import type { Peer } from "../peers.js";
 import type { Quorum, QuorumRole } from "../quorum.js";
 import type { QuorumPeers } from "../quorum-peers.js";
 import type { RaftLog } from "../raft-log.js";
-import type { RaftOptions } from "../raft-options.js";
+import { isSameAddress, otherBootstrapServers, type RaftOptions } from "../raft-options.js";
 import type { Follower } from "../states/follower.js";
 import type { Voter } from "../voters/voter-set.js";
 
@@ -77,13 +77,9 @@ export class LeaderSearch {
       .map((peer) =>
         !config.isController && peer.link.wrongPeer?.kind === "other-node" ? anyNodeAt(peer.endpoint) : peer,
       );
-    const servers = config.quorumBootstrapServers
-      .filter((server) => !config.isController || !localVoter.endpoints.some((own) => isSameAddress(own, server)))
-      .map((server) => voters.find(({ endpoint }) => isSameAddress(endpoint, server)) ?? anyNodeAt(server));
+    const servers = otherBootstrapServers(config, localVoter.endpoints).map(
+      (server) => voters.find(({ endpoint }) => isSameAddress(endpoint, server)) ?? anyNodeAt(server),
+    );
     return [...voters, ...servers];
   }
-}
-
-function isSameAddress(a: HostPort, b: HostPort): boolean {
-  return a.host === b.host && a.port === b.port;
 }

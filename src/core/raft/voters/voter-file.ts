@@ -5,12 +5,7 @@ import { decodeCheckedText, encodeCheckedText } from "../../storage/files/checke
 import { VOTER_FILE } from "../../storage/files/file-names.js";
 import { originOf, writeIdentified } from "../../storage/files/identified-write.js";
 import { type ElectionState, INITIAL_ELECTION_STATE } from "../election/election-state.js";
-
-/** The end of a metadata log: the epoch of its last batch, and its end offset. */
-export interface LogPosition {
-  readonly epoch: number;
-  readonly offset: number;
-}
+import type { LogPosition } from "./voter-verdict.js";
 
 /** What a node remembers about its vote and its metadata log, apart from their own files. */
 export interface VoterRecord {
@@ -26,7 +21,7 @@ export interface VoterRecord {
   readonly snapshotOffset: number;
   readonly snapshotTimestamp: number;
   readonly voterCount: number;
-  /** See `Standing`. */
+  /** See `StandingState`. */
   readonly isBlank: boolean;
   readonly isAmnesiac: boolean;
   readonly claim: LogPosition | null;
@@ -37,6 +32,10 @@ export interface VoterRecord {
   readonly diskId?: Uuid | undefined;
   /** The disk ids with which other voters have joined, by node id. Absent for earlier releases. */
   readonly directories?: Readonly<Record<number, Uuid>>;
+  /** See `Standing.aloneSince`. Absent unless the node is the only voter. */
+  readonly aloneSince?: LogPosition | undefined;
+  /** A position in the real quorum's log, if the node has led a history of its own. See `setLoneHistoryAside`. */
+  readonly rejoinAt?: LogPosition;
 }
 
 export const EMPTY_VOTER_RECORD: VoterRecord = {
@@ -99,8 +98,13 @@ export function trustVoter(ports: Pick<Ports, "disk">, directory: string): void 
  * Makes a stopped node without a metadata log vote only for logs that reach `claim`, so that it does
  * not help to found a new cluster. Throws DiskError.
  */
-export function setVoterClaim(ports: Pick<Ports, "disk">, directory: string, claim: LogPosition): void {
-  const bytes = encodeFile({ sequence: 0, identity: "", record: { ...EMPTY_VOTER_RECORD, claim } });
+export function setVoterClaim(
+  ports: Pick<Ports, "disk">,
+  directory: string,
+  claim: LogPosition,
+  { isAmnesiac } = { isAmnesiac: false },
+): void {
+  const bytes = encodeFile({ sequence: 0, identity: "", record: { ...EMPTY_VOTER_RECORD, claim, isAmnesiac } });
   ports.disk.writeFileAtomicallySync(`${directory}/${VOTER_FILE}`, bytes);
 }
 

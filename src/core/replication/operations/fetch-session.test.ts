@@ -20,6 +20,7 @@ function request(
     isLowOnSpace: false,
     withoutRoom: [],
     voterReport: null,
+    voterView: null,
     wantsEmptyBatches: false,
     replicaId: -1,
     replicaState: { replicaId: -1, replicaEpoch: -1 },

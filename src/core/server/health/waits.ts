@@ -20,11 +20,15 @@ export function leaderWait(absent: readonly number[], unstartable: readonly numb
 
 /** Returns null if the node is in contact with an active controller and may use it. */
 export function quorumWait(nodeId: number, raft: RaftNode): string | null {
-  const { awaited } = raft.voterPoll;
+  const { awaited, awaitedServers } = raft.voterPoll;
   const otherwise = `If that is impossible, ${REBUILD}.`;
+  const cause = `Node ${nodeId} runs on a new, copied or damaged disk, so it may have forgotten votes or metadata.`;
   if (awaited.length > 0) {
-    const cause = `Node ${nodeId} runs on a new, copied or damaged disk, so it may have forgotten votes or metadata.`;
     return `${cause} Start ${named("controller", awaited)}, which it must ask before it joins the quorum. ${otherwise}`;
+  }
+  if (awaitedServers.length > 0) {
+    const remedy = "If an address has never had a voter, remove it from controller.quorum.bootstrap.servers.";
+    return `${cause} The quorum may have grown, so it must first ask ${awaitedServers.join(" and ")}. ${remedy} ${otherwise}`;
   }
   if (raft.hasLeader) return null;
   return `Node ${nodeId} waits for an active controller. Start a majority of the controllers, and let it reach them. ${otherwise}`;

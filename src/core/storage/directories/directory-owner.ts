@@ -45,6 +45,15 @@ export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, 
 }
 
 /**
+ * Returns the ids with which a directory is formatted; null if it is not. If `meta.properties` is lost, the inventory
+ * has them, and the next start restores that file. Throws DiskError.
+ */
+export function readFormat(disk: Disk, path: string): Omit<NonNullable<StoredMeta>, "version"> | null {
+  if (!disk.exists(path)) return null;
+  return readMetaProperties(disk, path) ?? readInventory(disk, path)?.head ?? null;
+}
+
+/**
  * Checks that a directory belongs to `user`, and formats it if it is new. `listed` is the owner in
  * the directory's inventory, from which a damaged `meta.properties` is restored. `hasRun` says whether
  * a broker has used the directory. Throws StorageError and DiskError.

@@ -14,10 +14,16 @@ export function isCopied(disk: Disk, directory: string, { head }: Inventory): bo
   return originOf(disk, `${directory}/${INVENTORY_FILE}`, (identity) => identity === head.identity) === "copy";
 }
 
-/** Replaces the inventory with one that any copy of the file may use. Throws DiskError. */
-export function replaceInventory(disk: Disk, directory: string, { head, logs }: Inventory): void {
-  const bytes = encodeInventory({ ...head, identity: "" }, [...logs.values()].map(formatListedLog).join(""));
+/** Replaces the inventory with one that names `identity`. By default, any copy of the file may use it. Throws DiskError. */
+export function replaceInventory(disk: Disk, directory: string, { head, logs }: Inventory, identity = ""): void {
+  const bytes = encodeInventory({ ...head, identity }, [...logs.values()].map(formatListedLog).join(""));
   disk.writeFileAtomicallySync(`${directory}/${INVENTORY_FILE}`, bytes);
+}
+
+/** Makes the next start treat the directory like a backup, if it has an inventory. Throws DiskError. */
+export function markAsCopy(disk: Disk, directory: string): void {
+  const inventory = readInventory(disk, directory);
+  if (inventory !== null) replaceInventory(disk, directory, inventory, "none");
 }
 
 /** Replaces the inventory of a node that is not running. A copy remains one. Throws DiskError. */

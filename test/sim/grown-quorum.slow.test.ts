@@ -1,0 +1,317 @@
+// One controller of a dynamic quorum has a bad disk, after the voters have changed.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { readNode } from "../../src/core/server/recovery/node-contents.js";
+import { rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.js";
+import {
+  addController,
+  addressesOf,
+  createTopic,
+  dynamicCluster,
+  format,
+  read,
+  reassign,
+  removeController,
+  SERVERS,
+  stop,
+  untilVoter,
+  votersOf,
+  write,
+} from "./dynamic-quorum.js";
+import type { OperatedCluster } from "./operated-cluster.js";
+
+const KEYS = ["a", "b", "c"];
+
+function startWith(cluster: OperatedCluster, id: number, properties: Record<string, string>): void {
+  const usual = cluster.properties;
+  cluster.properties = { ...usual, ...properties };
+  cluster.start(id);
+  cluster.properties = usual;
+}
+
+/** Stops and restarts a node. Returns a function that puts the copy back that was taken in between. */
+function backUp(cluster: OperatedCluster, id: number): () => void {
+  stop(cluster, id);
+  const files = cluster.disk(id).copyFiles();
+  cluster.start(id);
+  return () => cluster.disk(id).replaceFiles(files);
+}
+
+function rebuildOn(cluster: OperatedCluster, id: number): void {
+  const files = { id, config: null, directories: ["/data"], metadataDirectory: "/data" };
+  cluster.prepare(id, (ports) => rebuildFrom(ports, readNode(ports, files)));
+}
+
+/** Each fault is prepared while node 1 is the only voter, and applied once there are three. */
+const FAULTS: Record<string, (cluster: OperatedCluster) => () => void> = {
+  "is formatted again with its initial controllers": (cluster) => () => format(cluster, 1, [1]),
+  "is formatted again with --standalone": (cluster) => () => format(cluster, 1, "standalone"),
+  "gets a backup from when it was alone": (cluster) => {
+    const restore = backUp(cluster, 1);
+    untilVoter(cluster, 1);
+    return restore;
+  },
+  "gets a backup from just after a rebuild of the quorum": (cluster) => {
+    stop(cluster, 1);
+    rebuildOn(cluster, 1);
+    cluster.start(1);
+    untilVoter(cluster, 1);
+    return FAULTS["gets a backup from when it was alone"](cluster);
+  },
+};
+
+/** Returns a quorum that has grown to three voters, whose first one is stopped and has the fault. */
+function grownCluster(fault: string): OperatedCluster {
+  const cluster = dynamicCluster(3, [1, 2, 3]);
+  format(cluster, 1, [1]);
+  startWith(cluster, 1, { [SERVERS]: addressesOf([1]) });
+  untilVoter(cluster, 1);
+  createTopic(cluster, [1]);
+  write(cluster, KEYS.slice(0, 1));
+  const apply = FAULTS[fault](cluster);
+  for (const id of [2, 3]) addController(cluster, id);
+  reassign(cluster, [1, 2, 3]);
+  write(cluster, KEYS.slice(1));
+  stop(cluster, 1);
+  apply();
+  return cluster;
+}
+
+/** Asserts that node 1 becomes a voter and a full replica again, and can then do without node 2. */
+function assertRejoined(cluster: OperatedCluster): void {
+  untilVoter(cluster, 1);
+  cluster.untilReady(20_000);
+  cluster.untilInSync();
+  assert.deepEqual(cluster.running(), [1, 2, 3]);
+  assert.equal(votersOf(cluster, 1), "1,2,3");
+  reassign(cluster, [1, 2, 3]);
+  stop(cluster, 2);
+  cluster.untilReady(20_000);
+  reassign(cluster, [1]);
+  assert.deepEqual(read(cluster), KEYS);
+}
+
+function leads(cluster: OperatedCluster, id: number): boolean {
+  return cluster.node(id).raft?.isLeader === true;
+}
+
+for (const fault of Object.keys(FAULTS)) {
+  for (const servers of [[1], [1, 2, 3]])
+    test(`the first controller ${fault}, and rejoins without leading, with the bootstrap servers ${servers}`, () => {
+      const cluster = grownCluster(fault);
+      for (let start = 1; start <= 3; start++) {
+        if (start > 1) cluster.kill(1);
+        startWith(cluster, 1, { [SERVERS]: addressesOf(servers) });
+        const endMs = cluster.nowMs + 700 * start;
+        cluster.until(() => cluster.nowMs >= endMs || leads(cluster, 1), 5000, "time passes");
+        assert.equal(leads(cluster, 1), false);
+      }
+      assertRejoined(cluster);
+    });
+
+  test(`the first controller ${fault} and leads while cut off, but gives way when it meets the others`, () => {
+    const cluster = grownCluster(fault);
+    const heals = [2, 3].flatMap((id) => [cluster.cut(1, id), cluster.cut(id, 1)]);
+    // Each start raises its epoch, until that is above the real quorum's.
+    for (let start = 1; start <= 8; start++) {
+      if (start > 1) stop(cluster, 1);
+      startWith(cluster, 1, { [SERVERS]: addressesOf([1]) });
+      untilVoter(cluster, 1);
+    }
+    if (cluster.node(1).image?.topics.byName.has("t") !== true) createTopic(cluster, [1]);
+    write(cluster, ["lone 1", "lone 2", "lone 3"]);
+    assert.ok((cluster.node(1).raft?.epoch ?? 0) > (cluster.node(2).raft?.epoch ?? 0));
+    for (const heal of heals) heal();
+    cluster.until(() => cluster.stopReason(1) !== null, 20_000, "node 1 stops");
+    assert.match(cluster.stopReason(1) ?? "", /has led the metadata quorum alone.*voters 1, 2, 3.*Start it again/);
+    cluster.kill(1);
+    startWith(cluster, 1, { [SERVERS]: addressesOf([1]) });
+    assertRejoined(cluster);
+    const setAside = cluster.files(1, "/data").filter((name) => /^t-0\..*-stray$/.test(name));
+    cluster.prepare(1, ({ disk }) => {
+      const segments = setAside
+        .map((name) => `/data/${name}/00000000000000000000.log`)
+        .filter((path) => disk.exists(path));
+      assert.match(segments.map((path) => Buffer.from(disk.readFile(path))).join(), /lone 1.*lone 2.*lone 3/s);
+    });
+  });
+}
+
+test("a backup from when the first controller was alone waits for the controllers in its configs, and names them", () => {
+  const cluster = grownCluster("gets a backup from when it was alone");
+  for (const id of [2, 3]) stop(cluster, id);
+  cluster.start(1);
+  cluster.run(20_000);
+  assert.equal(leads(cluster, 1), false);
+  assert.match(cluster.node(1).health?.quorumWait() ?? "", /must first ask 10.0.0.2:9093 and 10.0.0.3/);
+  for (const id of [2, 3]) cluster.start(id);
+  assertRejoined(cluster);
+});
+
+test("a first controller that has heard of the other voters does not lead after a restart without them", () => {
+  const cluster = grownCluster("is formatted again with its initial controllers");
+  stop(cluster, 3);
+  cluster.start(1);
+  cluster.run(3000);
+  for (const id of [1, 2]) cluster.kill(id);
+  startWith(cluster, 1, { [SERVERS]: addressesOf([1]) });
+  cluster.run(20_000);
+  assert.equal(leads(cluster, 1), false);
+  for (const id of [2, 3]) cluster.start(id);
+  assertRejoined(cluster);
+});
+
+test("a first controller whose backup also has a damaged metadata log rejoins", () => {
+  const cluster = grownCluster("gets a backup from when it was alone");
+  const path = "/data/__cluster_metadata-0/00000000000000000000.log";
+  cluster.prepare(1, ({ disk }) => disk.writeFileAtomicallySync(path, disk.readFile(path).fill(7, 100, 200)));
+  cluster.start(1);
+  assertRejoined(cluster);
+});
+
+test("a copy of an only voter starts, unless its metadata log is damaged", () => {
+  const cluster = dynamicCluster(1, [1]);
+  format(cluster, 1, "standalone");
+  cluster.start(1);
+  untilVoter(cluster, 1);
+  createTopic(cluster, [1]);
+  write(cluster, KEYS);
+  stop(cluster, 1);
+  cluster.disk(1).replaceFiles(cluster.disk(1).copyFiles());
+  cluster.start(1);
+  untilVoter(cluster, 1);
+  assert.deepEqual(read(cluster), KEYS);
+  stop(cluster, 1);
+  cluster.disk(1).replaceFiles(cluster.disk(1).copyFiles());
+  const path = "/data/__cluster_metadata-0/00000000000000000000.log";
+  cluster.prepare(1, ({ disk }) => disk.writeFileAtomicallySync(path, disk.readFile(path).fill(7, 100, 200)));
+  cluster.start(1);
+  cluster.run(5000);
+  assert.match(cluster.stopReason(1) ?? "", /No other controller has a copy/);
+});
+
+test("a backup from when there were two voters does not elect the one that has missed the third", () => {
+  const cluster = dynamicCluster(3, [1, 2, 3]);
+  format(cluster, 1, "standalone");
+  cluster.start(1);
+  addController(cluster, 2);
+  format(cluster, 3);
+  startWith(cluster, 3, { "controller.quorum.auto.join.enable": "false" });
+  cluster.untilReady(20_000);
+  const files = cluster.disk(1).copyFiles();
+  cluster.kill(2);
+  const { directoryId: voterDirectoryId, endpoints: listeners } = cluster.node(3).raft?.localVoter ?? assert.fail();
+  const body = { clusterId: cluster.clusterId, timeoutMs: 5000, voterId: 3, voterDirectoryId, listeners };
+  assert.equal(cluster.request(1, Apis.AddRaftVoter, 0, body).errorCode, 0);
+  createTopic(cluster, [3, 1]);
+  write(cluster, KEYS);
+  for (const id of [1, 3]) cluster.kill(id);
+  cluster.disk(1).replaceFiles(files);
+  for (const id of [1, 2]) cluster.start(id);
+  cluster.run(20_000);
+  assert.deepEqual([leads(cluster, 1), leads(cluster, 2)], [false, false]);
+  cluster.start(3);
+  cluster.untilReady(30_000);
+  cluster.untilInSync();
+  assert.deepEqual(cluster.running(), [1, 2, 3]);
+  assert.deepEqual(read(cluster), KEYS);
+});
+
+for (const fault of ["a new volume", "a backup"])
+  test(`a voter with ${fault} rejoins although both voters that it knows were replaced`, () => {
+    const cluster = dynamicCluster(5, [1, 2, 3]);
+    for (const id of [1, 2, 3]) format(cluster, id, [1, 2, 3]);
+    for (const id of [1, 2, 3]) cluster.start(id);
+    cluster.untilReady(20_000);
+    const restore = backUp(cluster, 1);
+    for (const id of [2, 3]) {
+      addController(cluster, id + 2);
+      stop(cluster, id);
+      removeController(cluster, id, 1);
+    }
+    createTopic(cluster, [1, 4, 5]);
+    write(cluster, KEYS);
+    stop(cluster, 1);
+    if (fault === "a backup") restore();
+    else format(cluster, 1, [1, 2, 3]);
+    cluster.start(1);
+    untilVoter(cluster, 1);
+    cluster.untilInSync();
+    assert.equal(votersOf(cluster, 1), "1,4,5");
+    assert.deepEqual(read(cluster), KEYS);
+  });
+
+test("a voter's backup from before a static quorum was upgraded and replaced a voter rejoins", () => {
+  const cluster = dynamicCluster(4, [1, 2, 3, 4]);
+  const voters = [1, 2, 3].map((id) => `${id}@${addressesOf([id])}`).join();
+  const dynamic = cluster.properties;
+  cluster.properties = { ...dynamic, [SERVERS]: "", "controller.quorum.voters": voters };
+  for (const id of [1, 2, 3]) cluster.start(id);
+  cluster.untilReady(20_000);
+  const restore = backUp(cluster, 1);
+  cluster.untilReady(20_000);
+  cluster.run(5000);
+  const featureUpdates = [{ feature: "kraft.version", maxVersionLevel: 1, upgradeType: 1 }];
+  assert.equal(cluster.request(1, Apis.UpdateFeatures, 2, { timeoutMs: 5000, featureUpdates }).errorCode, 0);
+  cluster.properties = dynamic;
+  addController(cluster, 4);
+  stop(cluster, 3);
+  removeController(cluster, 3, 1);
+  createTopic(cluster, [1, 2, 4]);
+  write(cluster, KEYS);
+  stop(cluster, 1);
+  restore();
+  cluster.start(1);
+  untilVoter(cluster, 1);
+  cluster.untilInSync();
+  assert.deepEqual(read(cluster), KEYS);
+});
+
+test("new nodes that were formatted as initial voters by mistake do not displace the only voter", () => {
+  const cluster = dynamicCluster(3, [1, 2, 3]);
+  format(cluster, 1, [1]);
+  cluster.start(1);
+  untilVoter(cluster, 1);
+  createTopic(cluster, [1]);
+  write(cluster, KEYS);
+  const heals = [2, 3].flatMap((id) => [cluster.cut(1, id), cluster.cut(id, 1)]);
+  for (const id of [2, 3]) format(cluster, id, [1, 2, 3]);
+  for (const id of [2, 3]) cluster.start(id);
+  cluster.untilReady(20_000);
+  for (const heal of heals) heal();
+  cluster.run(20_000);
+  assert.deepEqual(read(cluster), KEYS);
+  assert.match(cluster.transcript(2000), /another quorum has the same cluster id/);
+});
+
+test("a quorum that an operator has rebuilt on one node does not give way to the former voters", () => {
+  const cluster = grownCluster("gets a backup from when it was alone");
+  rebuildOn(cluster, 1);
+  cluster.start(1);
+  untilVoter(cluster, 1);
+  cluster.run(20_000);
+  assert.deepEqual([cluster.stopReason(1), leads(cluster, 1)], [null, true]);
+  for (const id of cluster.running()) assert.ok((cluster.node(id).raft?.epoch ?? 0) > 1000, `node ${id} follows`);
+});
+
+test("the last voter of a quorum that has shrunk does not give way to a removed leader that resumes", () => {
+  const cluster = dynamicCluster(3, [1, 2, 3]);
+  cluster.properties = { ...cluster.properties, "controller.quorum.auto.join.enable": "false" };
+  for (const id of [1, 2, 3]) format(cluster, id, [1, 2, 3]);
+  cluster.startAll();
+  cluster.untilReady(20_000);
+  const former = cluster.ids.find((id) => leads(cluster, id)) ?? assert.fail();
+  const [last, other] = cluster.ids.filter((id) => id !== former);
+  cluster.pause(former);
+  cluster.run(10_000);
+  for (const id of [former, other]) removeController(cluster, id, last);
+  cluster.run(10_000);
+  stop(cluster, last);
+  cluster.start(last);
+  cluster.resume(former);
+  cluster.run(10_000);
+  cluster.untilReady(20_000);
+  assert.deepEqual(cluster.running(), [1, 2, 3]);
+  assert.equal(votersOf(cluster, former), String(last));
+});
