@@ -71,7 +71,7 @@ class TestController implements ControllerRequests {
   }
 }
 
-class TestAppend extends AppendOperation {
+export class TestAppend extends AppendOperation {
   isCompleted = false;
 
   override onAppended(): void {

@@ -1,6 +1,13 @@
 import type { Uuid } from "../../base/uuid.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import { BATCH_HEADER_BYTES, baseSequence, magic, producerEpoch, producerId } from "../../protocol/records/batch.js";
+import {
+  BATCH_HEADER_BYTES,
+  baseSequence,
+  magic,
+  producerEpoch,
+  producerId,
+  recordCount,
+} from "../../protocol/records/batch.js";
 import type { CheckedBatch, RecordError } from "../../protocol/records/validate.js";
 import type { AppendOrigin } from "../../storage/log-append.js";
 import type { BatchGuard } from "../../storage/producers/verification-guard.js";
@@ -22,6 +29,7 @@ export class AppendPart implements AppendWait, BatchToAppend {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly baseSequence: number;
+  readonly recordCount: number;
   /** Guard obtained by verifying the batch's transaction. It allows the batch into the log. */
   guard: BatchGuard = undefined;
   /**
@@ -56,6 +64,7 @@ export class AppendPart implements AppendWait, BatchToAppend {
     this.producerId = isBatch ? producerId(records, 0) : -1;
     this.producerEpoch = isBatch ? producerEpoch(records, 0) : -1;
     this.baseSequence = isBatch ? baseSequence(records, 0) : -1;
+    this.recordCount = isBatch ? recordCount(records, 0) : 0;
   }
 
   setOutcome(outcome: AppendOutcome): void {

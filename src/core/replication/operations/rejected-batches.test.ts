@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/errors.js";
-import { TestReplicas, TOPIC, TOPIC_ID } from "../replica-manager.test.support.js";
+import { batchOf } from "../../storage/testing/batches.js";
+import { TestAppend, TestReplicas, TOPIC, TOPIC_ID } from "../replica-manager.test.support.js";
 import { RejectedBatches } from "./rejected-batches.js";
 
 /** Sends a batch with one record as producer 7, and returns the error. */
@@ -73,4 +74,22 @@ test("only a retriable rejection blocks later batches, and only on the same conn
   const old = { producerId: 7, producerEpoch: 0, baseSequence: 0, timestamp: 9e15 };
   assert.equal(third.append(-1, "x", old, TOPIC, other).only.error, ErrorCode.INVALID_TIMESTAMP);
   assert.equal(send(third, other, 1), ErrorCode.NONE);
+});
+
+// aiokafka goes on with the next sequence, and Java's producer resends a split batch.
+test("a batch that is too large blocks later batches only if it can be split", () => {
+  for (const [count, error] of [
+    [1, ErrorCode.NONE],
+    [2, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER],
+  ] as const) {
+    const replicas = new TestReplicas();
+    replicas.create({ leader: 1 });
+    const connection = new RejectedBatches();
+    const large = new TestAppend(-1, 1000, "client", 12, 0, connection);
+    const values = Array.from({ length: count }, () => "x".repeat(1_100_000));
+    large.add(TOPIC, 0, batchOf(values, { producerId: 7, producerEpoch: 0, baseSequence: 0 }));
+    replicas.manager.operations.append(large);
+    assert.equal(large.only.error, ErrorCode.MESSAGE_TOO_LARGE);
+    assert.equal(send(replicas, connection, count), error);
+  }
 });

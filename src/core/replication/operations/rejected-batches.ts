@@ -12,6 +12,7 @@ export interface SentBatch {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly baseSequence: number;
+  readonly recordCount: number;
 }
 
 interface Rejection {
@@ -36,6 +37,7 @@ const MAX_REJECTIONS = 10_000;
 const FINAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD,
   ErrorCode.INVALID_TIMESTAMP,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
   ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
@@ -109,6 +111,8 @@ export class RejectedBatches {
   /** Remembers that `part` was rejected, unless the producer will not resend it. */
   add(part: SentBatch & { readonly error: number }, topicId: Uuid, leaderEpoch: number, nowMs: number): void {
     if (FINAL_ERRORS.has(part.error) || part.producerId < 0) return;
+    // Java's producer splits a batch that is too large, and resends the parts. A single record is never resent.
+    if (part.error === ErrorCode.MESSAGE_TOO_LARGE && part.recordCount === 1) return;
     const key = rejectionKey(part);
     const { producerEpoch: epoch, baseSequence: sequence } = part;
     const known = this.rejections.get(key);
