@@ -16,6 +16,22 @@ before(async () => {
 afterEach(() => restartStopped(cluster));
 after(() => cluster.stop());
 
+test("a fenced kafkajs producer learns that from its commit, while its successor's transaction is open", async (t) => {
+  const topic = await makeTopic(cluster, "successions:1:3");
+  await withAdmin(cluster, (admin) => untilCoordinated(admin, "successions"));
+  const begin = async () => {
+    const producer = kafkaJs(cluster.bootstrapServers).producer({ transactionalId: "successions" });
+    t.after(() => producer.disconnect());
+    await producer.connect();
+    const transaction = await producer.transaction();
+    await transaction.send({ topic, messages: [{ value: "1" }] });
+    return transaction;
+  };
+  const [fenced, successor] = [await begin(), await begin()];
+  await assert.rejects(fenced.commit(), { type: "INVALID_PRODUCER_EPOCH" });
+  await successor.commit();
+});
+
 test("a kafkajs transaction commits or aborts its records and offsets together", async () => {
   const topic = await makeTopic(cluster, `transfers:${PARTITIONS}:3`);
   await withAdmin(cluster, (admin) => untilCoordinated(admin, "transfers"));

@@ -221,9 +221,9 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     request: ProducerIdentity & { readonly isCommit: boolean; readonly isV2: boolean; readonly connection?: number },
     reply: (response: TransactionResponse) => void,
   ): void {
-    const { isV2, connection } = request;
+    const { isV2, connection, producerId, producerEpoch } = request;
     if (id === "") reply(errorResponse(ErrorCode.INVALID_REQUEST));
-    else if (!isV2 && connection !== undefined && this.transactionOf(id)?.doubts(connection))
+    else if (!isV2 && connection !== undefined && this.transactionOf(id)?.doubts(connection, producerId, producerEpoch))
       reply(errorResponse(ErrorCode.CONCURRENT_TRANSACTIONS));
     else
       this.handle(id, (transaction, decisionContext) => endTransaction(transaction, request, decisionContext), reply);

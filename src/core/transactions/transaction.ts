@@ -78,9 +78,11 @@ export class Transaction {
   /**
    * Returns whether an EndTxn request on this connection may be meant for an earlier transaction
    * (KAFKA-17754). A client repeats a request that has timed out on a new connection, and never
-   * returns to the old one. So a second request on that connection is not late.
+   * returns to the old one. So a second request on that connection is not late. A fenced producer's
+   * request ends nothing, and must get its own error.
    */
-  doubts(connection: number): boolean {
+  doubts(connection: number, producerId: number, producerEpoch: number): boolean {
+    if (producerId !== this.fields.producerId || producerEpoch !== this.fields.producerEpoch) return false;
     if (this.fields.state !== "Ongoing" || connection >= this.newestConnection) return false;
     const isFirst = connection !== this.doubtedConnection;
     this.doubtedConnection = connection;
