@@ -81,8 +81,53 @@ func (p Port) Int() int {
 	return number
 }
 
-// MappedPort returns the broker's port, for Kafka's port in the container.
-func (c *KafkaContainer) MappedPort(_ context.Context, port Port) (Port, error) {
+// Num returns the number, or 0 if the port is invalid.
+func (p Port) Num() uint16 {
+	number, err := strconv.ParseUint(p.Port(), 10, 16)
+	if err != nil {
+		return 0
+	}
+	return uint16(number)
+}
+
+// Proto returns "tcp".
+func (p Port) Proto() string { return "tcp" }
+
+// String returns the port with its protocol.
+func (p Port) String() string { return string(p) }
+
+// IsZero returns whether the port is empty.
+func (p Port) IsZero() bool { return p == "" }
+
+// IsValid returns whether the port has a number.
+func (p Port) IsValid() bool { return p.Num() != 0 }
+
+// asPort converts a string, a [Port], or the port of any release of Testcontainers.
+func asPort(port any) Port { return Port(fmt.Sprint(port)) }
+
+// endpoint returns HOST:PORT for a port in the container, after the scheme unless that is empty.
+func endpoint(ctx context.Context, c Container, port any, scheme string) (string, error) {
+	mapped, err := c.MappedPort(ctx, port)
+	if err != nil {
+		return "", err
+	}
+	return strings.TrimPrefix(scheme+"://localhost:"+mapped.Port(), "://"), nil
+}
+
+// Endpoint returns the broker's HOST:PORT, after the scheme unless that is empty.
+func (c *KafkaContainer) Endpoint(ctx context.Context, scheme string) (string, error) {
+	return endpoint(ctx, c, "9093", scheme)
+}
+
+// PortEndpoint is like Endpoint, for a port in the container.
+func (c *KafkaContainer) PortEndpoint(ctx context.Context, port any, scheme string) (string, error) {
+	return endpoint(ctx, c, port, scheme)
+}
+
+// MappedPort returns the broker's port, for Kafka's port in the container. That is a string such as "9093/tcp", a [Port]
+// or a nat.Port, because the releases of Testcontainers differ.
+func (c *KafkaContainer) MappedPort(_ context.Context, given any) (Port, error) {
+	port := asPort(given)
 	if mapped, found := c.Cluster.MappedPorts[port.Int()]; found {
 		return Port(strconv.Itoa(mapped) + "/tcp"), nil
 	}
@@ -134,7 +179,7 @@ func (c *KafkaContainer) Logs(context.Context) (io.ReadCloser, error) {
 // Container is a broker or a registry.
 type Container interface {
 	Host(context.Context) (string, error)
-	MappedPort(context.Context, Port) (Port, error)
+	MappedPort(context.Context, any) (Port, error)
 	Terminate(context.Context, ...any) error
 }
 

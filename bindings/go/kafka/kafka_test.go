@@ -72,6 +72,14 @@ func TestCopiedJaasFileOpensAFurtherListener(t *testing.T) {
 	if port, err := container.MappedPort(context.Background(), "9095/tcp"); err != nil || port.Int() == container.Cluster.Broker(1).Port {
 		t.Fatalf("got %s and %v, want a further port", port, err)
 	}
+	type natPort string
+	for _, given := range []any{"9093/tcp", Port("9093"), natPort("9093/tcp")} {
+		port, err := container.MappedPort(context.Background(), given)
+		address, _ := container.PortEndpoint(context.Background(), given, "")
+		if err != nil || int(port.Num()) != container.Cluster.Broker(1).Port || address != container.Cluster.BootstrapServers {
+			t.Fatalf("got %s, %s and %v for a %T, want the broker's port", port, address, err, given)
+		}
+	}
 }
 
 func TestRegistryJoinsTheBrokerInItsNetwork(t *testing.T) {

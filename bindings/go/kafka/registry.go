@@ -95,24 +95,21 @@ func overlap(a, b []string) bool {
 func (c *SchemaRegistryContainer) Host(context.Context) (string, error) { return "localhost", nil }
 
 // MappedPort returns the registry's port, for its port in the container.
-func (c *SchemaRegistryContainer) MappedPort(_ context.Context, port Port) (Port, error) {
-	if port.Int() != c.port {
+func (c *SchemaRegistryContainer) MappedPort(_ context.Context, given any) (Port, error) {
+	if port := asPort(given); port.Int() != c.port {
 		return "", fmt.Errorf("holdfast: port %s is not mapped; use %d", port, c.port)
 	}
 	return portOf(c.URL), nil
 }
 
 // Endpoint returns HOST:PORT, after the scheme unless that is empty.
-func (c *SchemaRegistryContainer) Endpoint(_ context.Context, scheme string) (string, error) {
-	return strings.TrimPrefix(scheme+"://localhost:"+portOf(c.URL).Port(), "://"), nil
+func (c *SchemaRegistryContainer) Endpoint(ctx context.Context, scheme string) (string, error) {
+	return endpoint(ctx, c, c.port, scheme)
 }
 
 // PortEndpoint is like Endpoint, for the registry's port in the container.
-func (c *SchemaRegistryContainer) PortEndpoint(ctx context.Context, port Port, scheme string) (string, error) {
-	if _, err := c.MappedPort(ctx, port); err != nil {
-		return "", err
-	}
-	return c.Endpoint(ctx, scheme)
+func (c *SchemaRegistryContainer) PortEndpoint(ctx context.Context, port any, scheme string) (string, error) {
+	return endpoint(ctx, c, port, scheme)
 }
 
 // Terminate closes the registry's port. The container may be nil.
