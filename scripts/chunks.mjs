@@ -37,8 +37,6 @@ export function chunkGroups(root, entries) {
   const closure = closures();
   const commands = readdirSync(join(source, "cli"), { recursive: true })
     .filter((name) => /^[^.]+\.js$/.test(name))
-    // Only `exec --compose` needs these modules and their parser.
-    .filter((name) => !name.startsWith("compose"))
     .map((name) => `cli/${name.slice(0, -3)}`)
     .filter((module) => !closure([path(module)]).has(path("core/server/node")));
   /** Names of the use cases that need each module. */

@@ -120,6 +120,12 @@ func (c *Cluster) Namespace() Namespace {
 	return Namespace{Client{c.open("namespace", nil)}}
 }
 
+// ServicePort returns the port on localhost for a port in the container of a broker or registry of [Compose].
+func (c *Cluster) ServicePort(service string, port int) int {
+	c.t.Helper()
+	return must[int](c.remote, "servicePort", Fields{"service": service, "port": port})
+}
+
 // CreateUser creates a user for SCRAM in a cluster with logins, or changes the user's password.
 func (c *Cluster) CreateUser(name, password string) {
 	c.t.Helper()

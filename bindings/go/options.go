@@ -29,6 +29,9 @@ func Properties(properties map[string]string) Option { return With("properties",
 // SeedFile creates the topics, users and records of a seed file.
 func SeedFile(path string) Option { return With("seedFile", path) }
 
+// Compose starts the brokers of compose files, with their ports, configs, logins, topics and registry.
+func Compose(files ...string) Option { return With("compose", files) }
+
 // From starts the cluster with the data of a snapshot file.
 func From(path string) Option { return With("from", path) }
 

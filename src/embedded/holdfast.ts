@@ -225,7 +225,7 @@ export class Holdfast implements AsyncDisposable {
     let console: ConsoleHandle | null = null;
     let registry: RegistryPort | null = null;
     try {
-      registry = await openRegistryPort(running);
+      registry = await openRegistryPort(running, resolved.compose?.registryPort);
       console = resolved.consolePort === null ? null : await startConsole(running, resolved.consolePort, registry);
       const cluster = new Holdfast(
         running,
@@ -244,6 +244,7 @@ export class Holdfast implements AsyncDisposable {
         await seed?.applyTo(running, cluster.registryUrl, (text) => cluster.#warn(text));
         if (secure !== null) await cluster.#createUsersAndAcls(secure);
         for (const text of resolved.replaced?.warnings ?? []) cluster.#warn(text);
+        await resolved.compose?.setUp(running, cluster.registryUrl, (text) => cluster.#warn(text));
         if (running.plan.ownLogin) for (const user of resolved.replaced?.users ?? []) await cluster.createUser(...user);
       } catch (error) {
         cluster.#views.close();
@@ -287,6 +288,16 @@ export class Holdfast implements AsyncDisposable {
     if (handle !== undefined) return handle;
     const ids = [...this.#handles.keys()].join(", ");
     throw new HoldfastError("UNKNOWN_BROKER", `Broker ${formatValue(id)} does not exist. The brokers are ${ids}.`);
+  }
+
+  /**
+   * Returns the port on `localhost` for a port in the container of a broker or registry of the option `compose`. Throws a
+   * `HoldfastError` that lists the services or ports if there is none.
+   */
+  servicePort(service: string, port: number): number {
+    const { compose } = this.#options;
+    if (compose !== undefined) return compose.portOf(this.#cluster.plan, this.registryUrl, service, port);
+    throw new HoldfastError("UNSUPPORTED", "`servicePort()` requires a compose file. Pass `compose` to `start`.");
   }
 
   /**
@@ -667,7 +678,8 @@ export class Holdfast implements AsyncDisposable {
 
   #warn(text: string, code?: string): void {
     this.warnings.push(text);
-    process.emitWarning(text, code === undefined ? {} : { code });
+    if (code === undefined) process.emitWarning(text);
+    else process.emitWarning(text, { code });
   }
 
   async #endHolds(): Promise<void> {

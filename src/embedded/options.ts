@@ -1,5 +1,7 @@
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topics/topic-spec.js";
 import { MAX_LOCAL_BROKERS } from "../cluster/local-cluster-options.js";
+import type { ClusterPlan } from "../cluster/plan.js";
 import type { ReplacedBroker } from "../cluster/replacement.js";
 import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { Failure, messageOf } from "../runtime/failure.js";
@@ -67,6 +69,19 @@ export interface ClusterOptions {
   /** The container to which the ports and paths in `kafkaConfig` refer. */
   readonly container?: ReplacedContainer;
   /**
+   * Compose files whose brokers, ports, configs, logins, topics and registry this cluster takes over. `warnings` names
+   * what is left out. `ports`, `properties` and `topics` take precedence. `environment` adds variables for the files. If
+   * they have several clusters, `service` names a broker of the one to start.
+   */
+  readonly compose?:
+    | string
+    | readonly string[]
+    | {
+        readonly files: string | readonly string[];
+        readonly environment?: Readonly<Record<string, string>>;
+        readonly service?: string;
+      };
+  /**
    * Topics to create before `start` resolves: "orders", "orders:3" (3 partitions), "orders:3:2" (3
    * partitions, 2 replicas), or objects.
    */
@@ -97,6 +112,13 @@ export interface ResolvedTopic extends ParsedTopic {
   readonly configs: Readonly<Record<string, string>>;
 }
 
+/** A running cluster, as far as a seed needs it. */
+export interface ReadyCluster {
+  readonly plan: ClusterPlan;
+  readonly runtime: ClientRuntime | undefined;
+  now(): number;
+}
+
 /** Validated options, including defaults. `resolveSecureOptions` validates the `secure` option. */
 export interface ResolvedOptions {
   /**
@@ -113,6 +135,12 @@ export interface ResolvedOptions {
     /** The listeners' original ports, by name. */
     readonly containerPorts: ReadonlyMap<string, number>;
     readonly warnings: readonly string[];
+  };
+  /** What the option `compose` adds to `replaced`. */
+  readonly compose?: {
+    readonly registryPort: number | undefined;
+    setUp(cluster: ReadyCluster, registryUrl: string, warn: (text: string) => void): Promise<void>;
+    portOf(plan: ClusterPlan, registryUrl: string, service: string, port: number): number;
   };
   readonly ports: readonly number[] | null;
   readonly from: ClusterSnapshot | null;
@@ -143,6 +171,7 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
   "brokerIds",
   "kafkaConfig",
   "container",
+  "compose",
 ];
 /**
  * Properties that users cannot set, because the cluster sets them for each broker. Each value gives

@@ -9,9 +9,17 @@ import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
 
 /** The tests install the jars here, instead of in the developer's own repository. */
 const REPOSITORY = join(CACHE, "maven");
-const CLASSES = ["Billing", "Shop", "Holds", "Binding", "ControlProcess", "Isolation", "DirtyContext", "Values"].map(
-  (name) => `${name}Test`,
-);
+const CLASSES = [
+  "Billing",
+  "Shop",
+  "Holds",
+  "Binding",
+  "ControlProcess",
+  "Isolation",
+  "DirtyContext",
+  "Values",
+  "Compose",
+].map((name) => `${name}Test`);
 const forThisMachine = (text: string): string => text.replaceAll("linux-x64", `linux-${process.arch}`);
 
 const EMBEDDED_KAFKA = ["spring-kafka", "spring-kafka-test"].map((name) => `org.springframework.kafka:${name}`);
@@ -80,6 +88,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     project.write("pom.xml", springPom("3.5.6", "org.springframework.kafka:spring-kafka"));
     const output = await assertTestsPass();
     assert.match(output, /num.partition\b.*did you mean num.partitions\?/);
+    assert.match(output, /Client "a" .* version 1 of Produce/);
     assert.match(output, /DirtyContextTest: .* the changes of @BeforeAll are lost/);
   });
 

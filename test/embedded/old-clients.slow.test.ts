@@ -91,3 +91,12 @@ for (const [image, version] of [
     const [{ partitions }] = await admin.fetchOffsets({ groupId: "billing", topics: ["orders"] });
     assert.equal(partitions[0].offset, "1");
   });
+
+test("a config for records that Apache Kafka 4 has removed is not dropped silently", async () => {
+  const kafkaConfig = {
+    KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS: "1000",
+    KAFKA_INTER_BROKER_PROTOCOL_VERSION: "3.5",
+  };
+  await using cluster = await Holdfast.start({ brokers: 1, kafkaConfig });
+  assert.deepEqual(cluster.warnings, ["KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS has no effect."]);
+});

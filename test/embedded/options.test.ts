@@ -82,6 +82,7 @@ const VALID_VALUES: Readonly<Record<keyof ClusterOptions, readonly unknown[]>> =
   brokerIds: [],
   kafkaConfig: ["{}"],
   container: ["{}"],
+  compose: ["x y"],
   ports: [],
   from: [],
   dataDir: ["x y"],

@@ -4,23 +4,16 @@ import { brokerDefinitions } from "../../core/config/catalogue.js";
 import { environmentProperties } from "../../core/config/environment.js";
 import { parseProperties } from "../../core/config/properties.js";
 import { baseConfigName } from "../../core/config/synonyms.js";
+import { BITNAMI_CONFIG, configFiles, type MountedFile } from "../../embedded/switching/image-config-files.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { PROCESS_FILES } from "../../runtime/process/config-files.js";
 import { note } from "../output/output.js";
 
-/** Bitnami's image copies the mounted folder here, so configs name their files at this path. */
-const BITNAMI_CONFIG = "/opt/bitnami/kafka/config";
 /** Configs that decide who has access, where the data is, or how long it stays. */
 export const GUARDED: RegExp =
   /listener|ssl|sasl|security|principal|authorizer|super\.users|\.acl\.|retention|cleanup|cleaner|log\.dir/;
 /** Configs that no other image knows, so that their variables always apply. */
 const OWN = /^(holdfast\.|http\.listeners$)/;
-
-interface MountedFile {
-  readonly path: string;
-  /** What the file's image does if there are also variables. */
-  readonly variables: "override the file" | "are ignored" | "replace the file";
-}
 
 /** A setting that another source takes precedence over. */
 interface Shadowed {
@@ -58,19 +51,6 @@ export function applyMountedConfig(root: string, environment: NodeJS.ProcessEnv,
     relocate(value) === value ? [] : `${name}=${relocate(value)}`,
   );
   return { config, set: [...moved, ...overridesIn(flags)] };
-}
-
-/** Returns the files that the images look for, in order of precedence. */
-export function configFiles(root: string, bitnamiFolder: string = `${root}/bitnami/kafka/config`): MountedFile[] {
-  const folders: readonly (readonly [string, MountedFile["variables"]])[] = [
-    [`${root}/mnt/shared/config`, "override the file"],
-    [bitnamiFolder, "are ignored"],
-    [`${root}/opt/bitnami/kafka/conf`, "are ignored"],
-    [root + BITNAMI_CONFIG, "override the file"],
-    [`${root}/opt/kafka/config`, "override the file"],
-    [`${root}/etc/kafka/docker`, "replace the file"],
-  ];
-  return folders.map(([folder, variables]) => ({ path: `${folder}/server.properties`, variables }));
 }
 
 function mountedFiles(root: string, bitnamiFolder: string): MountedFile[] {

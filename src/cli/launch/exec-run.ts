@@ -8,10 +8,10 @@ import type { InProcessCluster } from "../../cluster/in-process/in-process-clust
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
 import { type ClusterPlan, clientAddressesOf, clientPortOf } from "../../cluster/plan.js";
 import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
+import type { ComposeCluster } from "../../embedded/compose/compose-cluster.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import type { ExecOptions } from "../commands/exec.js";
 import type { IsExplicit } from "../commands/up.js";
-import type { ComposeCluster } from "../compose/compose-cluster.js";
 import { note } from "../output/output.js";
 import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.js";
 import {
@@ -64,8 +64,8 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
       await registerCluster(cluster, guardian, { console: consoleUrl, registryUrls, isForCommand: true }, stop),
     );
     if (own.compose !== undefined) {
-      const { applyCluster } = await import("../compose/apply-cluster.js");
-      await applyCluster(own.compose, cluster, registryUrls.join(), own.topics);
+      const { applyCluster } = await import("../../embedded/compose/apply-cluster.js");
+      await applyCluster(own.compose, cluster, registryUrls.join(), own.topics, { note, warn: note });
     }
     return { cluster, guardian, registryUrls, consoleUrl };
   };
@@ -95,7 +95,7 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
 async function shapesOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Shape[]> {
   const { compose, registryPort } = options;
   if (compose.length === 0) return [{ ...(await clusterOptionsFrom(options, null, isExplicit)), registryPort }];
-  const { readComposeClusters } = await import("../compose/compose-cluster.js");
+  const { onFreePorts, readComposeClusters } = await import("../../embedded/compose/compose-cluster.js");
   const { clusters, notes } = readComposeClusters(
     compose,
     process.env,
@@ -116,10 +116,7 @@ async function shapesOf(options: ExecOptions, isExplicit: IsExplicit): Promise<S
       advertisedHost: base.advertisedHost,
       brokerIds: base.brokerIds,
       brokerPorts: movesPorts ? null : base.brokerPorts,
-      replaced: base.brokers.map(({ properties, listeners }) => ({
-        properties,
-        listeners: movesPorts ? listeners.map((each) => ({ ...each, port: null })) : listeners,
-      })),
+      replaced: movesPorts ? onFreePorts(base) : base.brokers,
       registryPort: (isFirst ? registryPort : undefined) ?? (shape.anyPort ? undefined : base.registry?.port),
       compose: base,
     });

@@ -78,6 +78,7 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
     leader: taking(["topic", "partition"], async (cluster, { topic, partition }, context) =>
       brokerResult(await cluster.leader(topic, partition), context),
     ),
+    servicePort: taking(["service", "port"], (cluster, { service, port }) => cluster.servicePort(service, port)),
     login: (cluster, options) => cluster.login(options),
     token: (cluster, options) => cluster.token(options),
     rotateIssuerKey: (cluster, options) => cluster.rotateIssuerKey(options),

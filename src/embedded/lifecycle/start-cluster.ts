@@ -18,6 +18,10 @@ export interface ConsoleHandle {
 /** Loads what the options refer to, and validates them. */
 export async function loadOptions(given: ClusterOptions): Promise<ResolvedOptions> {
   const options = await withSnapshot(given);
+  if (options?.compose !== undefined) {
+    const { resolveWithCompose } = await import("../compose/compose-options.js");
+    return withHoldfastErrors(async () => resolveWithCompose(options));
+  }
   if (options?.kafkaConfig === undefined && options?.container === undefined) return resolveOptions(options);
   const { resolveWithKafkaConfig } = await import("../switching/kafka-options.js");
   return withHoldfastErrors(async () => resolveWithKafkaConfig(options));

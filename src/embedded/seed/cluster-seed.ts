@@ -1,10 +1,10 @@
 import { BrokerViews } from "../../admin/broker-views.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import { awakeRuntime } from "../../cluster/awake-runtime.js";
-import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
+import { bootstrapServersOf } from "../../cluster/plan.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { AccessControl } from "../access-control.js";
 import { HoldfastError } from "../error.js";
+import type { ReadyCluster } from "../options.js";
 import { RemoteAccess } from "../remote-access.js";
 import { applySeed } from "./apply-seed.js";
 import { readSeedFile, type Seed } from "./seed-file.js";
@@ -16,12 +16,6 @@ interface StartOptions {
   readonly topics: readonly { readonly name: string }[];
   /** Startup timeout, in ms; 0 for the default. */
   readonly readyTimeoutMs: number;
-}
-
-interface ReadyCluster {
-  readonly plan: ClusterPlan;
-  readonly runtime: ClientRuntime | undefined;
-  now(): number;
 }
 
 /** The seed file of a cluster that this program starts. Its methods throw a `Failure` that names the file. */

@@ -15,6 +15,8 @@ import { KafkaConfig } from "./kafka-config.js";
 import { type OriginalBroker, type Replacement, replaceBrokers } from "./replaced-brokers.js";
 
 const SUBJECT = "The option `container`";
+/** Ignored settings that clients would notice: those of Redpanda, and those that Apache Kafka 4 has removed. */
+const NOTICED = /^redpanda\.|log[._]message[._](format|downconversion|timestamp[._]difference)/i;
 
 /** Like `resolveOptions`, with the defaults that the options `kafkaConfig` and `container` stand for. */
 export function resolveWithKafkaConfig(options: ClusterOptions): ResolvedOptions {
@@ -50,7 +52,7 @@ export function resolveWithKafkaConfig(options: ClusterOptions): ResolvedOptions
           ({ target }) =>
             `${target} has no effect, because only certificates and logins are read from a container's files.`,
         ),
-        ...config.ignored().flatMap((name) => (name.startsWith("redpanda.") ? `${name} has no effect.` : [])),
+        ...config.ignored().flatMap((name) => (NOTICED.test(name) ? `${name} has no effect.` : [])),
       ],
     },
   };

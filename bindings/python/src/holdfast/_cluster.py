@@ -142,7 +142,7 @@ class Connection(_Owner):
 class Cluster(_Owner):
     """Starts a cluster, which runs until it is closed or this process ends.
 
-    `options` are the other options of the embedded API in snake case, such as `data_dir` and `console`.
+    `options` are the other options of the embedded API in snake case, such as `compose` and `data_dir`.
     """
 
     def __init__(
@@ -199,6 +199,10 @@ class Cluster(_Owner):
     def rotate_issuer_key(self, *, retire: bool = False) -> None:
         """Makes the issuer sign with a new key. With `retire`, it stops publishing its earlier keys."""
         self._call("rotateIssuerKey", retire=retire)
+
+    def service_port(self, service: str, port: int) -> int:
+        """Returns the port on localhost for a port in the container of a broker or registry of `compose`."""
+        return int(self._call("servicePort", service=service, port=port))
 
     def create_user(self, name: str, password: str) -> None:
         """Creates a user for SCRAM in a cluster with logins, or changes the user's password."""

@@ -58,6 +58,11 @@ public final class Cluster extends Client implements AutoCloseable {
     return ports;
   }
 
+  /** Returns the port on localhost for a port in the container of a broker or registry of {@link Options#compose}. */
+  public int servicePort(String service, int port) {
+    return remote.call("servicePort", Map.of("service", service, "port", port)).getAsInt();
+  }
+
   /** Creates a user for SCRAM in a cluster with logins, or changes the user's password. */
   public void createUser(String name, String password) {
     remote.call("createUser", Map.of("name", name, "password", password));

@@ -53,6 +53,11 @@ public final class Options {
     return with("seedFile", file.toString());
   }
 
+  /** Starts the brokers of compose files, with their ports, configs, logins, topics and registry. */
+  public Options compose(Path... files) {
+    return with("compose", Stream.of(files).map(Path::toString).toList());
+  }
+
   /** Starts with the data of a snapshot file. */
   public Options from(Path file) {
     return with("from", file.toString());

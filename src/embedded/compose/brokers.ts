@@ -1,7 +1,7 @@
 // Finds the services that are brokers, and their configs.
 import { parseProperties } from "../../core/config/properties.js";
-import { KafkaConfig } from "../../embedded/switching/kafka-config.js";
-import { configFiles } from "../container/mounted-config.js";
+import { configFiles } from "../switching/image-config-files.js";
+import { KafkaConfig } from "../switching/kafka-config.js";
 import { redpandaConfig } from "./redpanda-service.js";
 import type { Service } from "./services.js";
 import { isComputed } from "./shell-words.js";

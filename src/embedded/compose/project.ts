@@ -1,14 +1,14 @@
 // Reads compose files as `docker compose config` does. project.test.ts compares the two.
 import { existsSync } from "node:fs";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
-import { isPlainObject } from "../../embedded/options.js";
-import { isFile } from "../../embedded/switching/container-files.js";
 import { Failure } from "../../runtime/failure.js";
+import { isPlainObject } from "../options.js";
+import { isFile } from "../switching/container-files.js";
 import { type ComposeDocument, merge, readDocuments } from "./documents.js";
 import { readEnvFile } from "./env-file.js";
 import { type Fields, fieldsOf, listOf } from "./fields.js";
 import { interpolate, type Variables } from "./interpolation.js";
-import { inLongSyntax } from "./long-syntax.js";
+import { HOOKS, inLongSyntax } from "./long-syntax.js";
 
 const DEFAULT_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 const OVERRIDE_FILES = ["compose", "docker-compose"].flatMap((name) => [
@@ -40,8 +40,11 @@ interface Scope {
 export function readProject(given: readonly string[], environment: Variables, notes: string[]): Project {
   const isFolder = given.length === 1 && existsSync(`${given[0]}/`) && !isFile(given[0]);
   const folder = isFolder ? given[0] : dirname(given[0]);
-  const variables = withEnvFiles(environment, folder, environment.COMPOSE_ENV_FILES?.match(/[^,]+/g) ?? []);
-  const paths = isFolder ? filesIn(folder, variables) : withOverride(given);
+  const envFiles = environment.COMPOSE_ENV_FILES?.match(/[^,]+/g) ?? [];
+  const outer =
+    envFiles.length === 0 && skipsEnvFile(environment) ? environment : withEnvFiles(environment, folder, envFiles);
+  const paths = isFolder ? filesIn(folder, outer) : withOverride(given);
+  const variables: Variables = { ...outer, COMPOSE_PROJECT_NAME: outer.COMPOSE_PROJECT_NAME || nameOf(paths, outer) };
   if (paths.join() !== given.join())
     notes.push(`Read ${paths.join(" and ")}, like \`docker compose up\` in that folder.`);
   const unset = new Set<string>();
@@ -53,18 +56,32 @@ export function readProject(given: readonly string[], environment: Variables, no
     return own.length === 0 || [...own, "*"].some((each) => profiles.includes(each));
   });
   return {
-    services: mapValues(Object.fromEntries(active), (service) => ({
-      ...service,
-      environment: environmentOf(service, variables),
-    })),
+    services: mapValues(Object.fromEntries(active), (service) => withEnvironment(service, variables)),
     names: Object.keys(fieldsOf(model.services)),
     configs: fieldsOf(model.configs),
     secrets: fieldsOf(model.secrets),
   };
 }
 
-function filesIn(folder: string, { COMPOSE_FILE }: Variables): readonly string[] {
-  if (COMPOSE_FILE) return COMPOSE_FILE.split(delimiter).map((path) => resolve(folder, path));
+function skipsEnvFile({ COMPOSE_DISABLE_ENV_FILE: value = "false" }: Variables): boolean {
+  if (/^(1|t|true|0|f|false)$/i.test(value)) return /^[1t]/i.test(value);
+  throw new Failure(`COMPOSE_DISABLE_ENV_FILE is "${value}", but must be true, false, 1 or 0.`);
+}
+
+/** Returns the `name` of the last file that has one, or else that of the first file's folder. */
+function nameOf(paths: readonly string[], variables: Variables): string {
+  const names = paths.flatMap((path) => readDocuments(path, String)).map(({ fields }) => fields.name);
+  const named = names.findLast((name) => typeof name === "string" && name !== "");
+  const normalized = (name: string): string =>
+    name
+      .toLowerCase()
+      .replace(/[^\w-]/g, "")
+      .replace(/^[_-]+/, "");
+  return normalized(interpolate(String(named ?? ""), variables)) || normalized(basename(resolve(dirname(paths[0]))));
+}
+
+function filesIn(folder: string, { COMPOSE_FILE, COMPOSE_PATH_SEPARATOR }: Variables): readonly string[] {
+  if (COMPOSE_FILE) return COMPOSE_FILE.split(COMPOSE_PATH_SEPARATOR || delimiter).map((path) => resolve(folder, path));
   const found = DEFAULT_FILES.map((name) => join(folder, name)).find(isFile);
   if (found === undefined)
     throw new Failure(`The folder has no file with any of these names: ${DEFAULT_FILES.join(", ")}.`);
@@ -83,12 +100,7 @@ function withOverride(paths: readonly string[]): readonly string[] {
 
 function withEnvFiles(environment: Variables, folder: string, named: readonly string[]): Variables {
   const files = named.length > 0 ? named : [join(folder, ".env")].filter(isFile);
-  const defaults: Variables = {
-    COMPOSE_PROJECT_NAME: basename(resolve(folder))
-      .toLowerCase()
-      .replace(/[^\w-]/g, ""),
-  };
-  return { ...files.reduce((earlier, path) => readEnvFile(path, environment, earlier), defaults), ...environment };
+  return { ...files.reduce<Variables>((earlier, path) => readEnvFile(path, environment, earlier), {}), ...environment };
 }
 
 function load(paths: readonly string[], scope: Scope): Fields {
@@ -153,6 +165,14 @@ function extended(name: string, path: string, document: ComposeDocument | undefi
 function entering(scope: Scope, place: string): Scope {
   if (scope.trail.includes(place)) throw new Failure(`${place} includes or extends itself.`);
   return { ...scope, trail: [...scope.trail, place] };
+}
+
+function withEnvironment(container: Fields, variables: Variables): Fields {
+  const hooks = HOOKS.filter((kind) => kind in container).map((kind) => [
+    kind,
+    listOf(container[kind]).map((hook) => withEnvironment(fieldsOf(hook), variables)),
+  ]);
+  return { ...container, ...Object.fromEntries(hooks), environment: environmentOf(container, variables) };
 }
 
 function environmentOf({ environment, env_file }: Fields, variables: Variables): Variables {

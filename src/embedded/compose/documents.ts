@@ -1,7 +1,7 @@
 // Parses and merges the YAML documents of compose files.
 import { isNode, isScalar, parseAllDocuments, visit } from "yaml";
-import { isPlainObject } from "../../embedded/options.js";
 import { Failure, messageOf } from "../../runtime/failure.js";
+import { isPlainObject } from "../options.js";
 import { type Fields, fieldsOf, readText } from "./fields.js";
 
 /** Anchors that refer to each other multiply a file's size. */

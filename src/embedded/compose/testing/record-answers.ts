@@ -1,4 +1,4 @@
-// Records Compose's answers, which needs no engine: node dist/src/cli/compose/testing/record-answers.js PROGRAM COUNT
+// Records Compose's answers, which needs no engine: node dist/src/embedded/compose/testing/record-answers.js PROGRAM COUNT
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { ANSWERS, readGenerated } from "./generated-projects.js";

@@ -1,7 +1,7 @@
 // Lists the commands that a service would run. They were written for a container, so they are only read.
 import { posix } from "node:path";
-import type { ContainerFiles } from "../../embedded/switching/container-files.js";
 import { Failure } from "../../runtime/failure.js";
+import type { ContainerFiles } from "../switching/container-files.js";
 import { expandWord, isComputed, type ShellCommand, splitCommands } from "./shell-words.js";
 
 const MAX_COMMANDS = 20_000;

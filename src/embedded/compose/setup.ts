@@ -1,6 +1,7 @@
 // What the services' scripts set up in a cluster.
-import type { SeedTopic } from "../../embedded/seed/seed-file.js";
-import { listedTopics } from "../container/container-seed.js";
+
+import { listedTopics } from "../seed/listed-topics.js";
+import type { SeedTopic } from "../seed/seed-file.js";
 import { hasKafkaImage } from "./brokers.js";
 import type { Service } from "./services.js";
 import { type Effect, effectOf, showCommand, splitAddresses } from "./step-effects.js";
@@ -51,9 +52,8 @@ export function readSetup(
   isBroker: boolean,
   setupAt: (addresses: string) => Setup | undefined,
 ): string[] {
-  const { name, steps, environment } = service;
-  const isKafka = isBroker || hasKafkaImage(service);
-  const notes = isKafka ? [...service.unread] : [];
+  const { name, environment, before, after } = service;
+  const notes: string[] = [];
   const topics = listedTopics(environment);
   if (topics.length > 0) {
     const setup = setupAt(isBroker ? "" : (environment.KAFKA_ZOOKEEPER_CONNECT ?? ""));
@@ -63,6 +63,14 @@ export function readSetup(
   }
   const [, user, password] = /^([^:]+):([^:]+)/.exec(environment.RP_BOOTSTRAP_USER ?? "") ?? [];
   if (user !== undefined) setupAt("")?.add(name, { users: [[user, password]] });
+  for (const each of [...before, service, ...after]) notes.push(...readSteps(each, isBroker, setupAt));
+  return [...new Set(notes)].map((text) => `${name}: ${text}.`);
+}
+
+function readSteps(service: Service, isBroker: boolean, setupAt: (addresses: string) => Setup | undefined): string[] {
+  const { name, steps } = service;
+  const isKafka = isBroker || hasKafkaImage(service);
+  const notes = isKafka ? [...service.unread] : [];
   for (const step of isKafka || steps.some(({ words }) => FOR_KAFKA.test(words.join(" "))) ? steps : []) {
     const [effect, command] = [effectOf(step), showCommand(step.words)];
     if (typeof effect === "string") notes.push(`not run: ${command}${effect && `, because ${effect}`}`);
@@ -74,5 +82,5 @@ export function readSetup(
       if (setup && step.isConditional) notes.push(`applied without checking whether the script gets there: ${command}`);
     }
   }
-  return [...new Set(notes)].map((text) => `${name}: ${text}.`);
+  return notes;
 }

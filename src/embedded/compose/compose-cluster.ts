@@ -2,9 +2,9 @@
 
 import { posix } from "node:path";
 import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.js";
-import { LISTENER_CONFIG } from "../../embedded/switching/kafka-config.js";
-import { type OriginalBroker, type Replacement, replaceBrokers } from "../../embedded/switching/replaced-brokers.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
+import { LISTENER_CONFIG } from "../switching/kafka-config.js";
+import { type OriginalBroker, type Replacement, replaceBrokers } from "../switching/replaced-brokers.js";
 import {
   brokersAmong,
   hasBrokerConfigs,
@@ -35,8 +35,15 @@ export interface ComposeCluster extends Pick<Replacement, "properties" | "broker
   readonly advertisedHost: "localhost" | undefined;
   /** The ports of the first listeners; null if a broker has no fixed port. */
   readonly brokerPorts: readonly number[] | null;
+  /** For each broker, the ports in its container by the names of its listeners. */
+  readonly containerPorts: readonly ReadonlyMap<string, number>[];
   readonly registry:
-    | { readonly name: string; readonly port: number | undefined; readonly variables: Service["environment"] }
+    | {
+        readonly name: string;
+        readonly port: number | undefined;
+        readonly containerPorts: readonly number[];
+        readonly variables: Service["environment"];
+      }
     | undefined;
   readonly setup: Setup;
 }
@@ -47,14 +54,15 @@ export interface ComposeClusters {
   readonly notes: readonly string[];
 }
 
-/** Reads the clusters of `--compose`. Throws a usage `Failure` that names the files. */
+/** Reads the clusters of the option `source`. Throws a usage `Failure` that names the files. */
 export function readComposeClusters(
   paths: readonly string[],
   environment: Variables,
   isSecure: boolean,
   overrides: Readonly<Record<string, string>> = {},
+  source = "--compose",
 ): ComposeClusters {
-  const label = `--compose ${paths.join(", ")}`;
+  const label = `${source} ${paths.join(", ")}`;
   const notes: string[] = [];
   try {
     const project = readProject(paths, environment, notes);
@@ -64,6 +72,11 @@ export function readComposeClusters(
     if (!(error instanceof Failure)) throw error;
     throw new Failure(`${label}: ${error.message}`, [error.advice, ...notes].join("\n").trim(), ExitCode.usage);
   }
+}
+
+/** Returns the brokers of a cluster with free ports in place of the file's. */
+export function onFreePorts({ brokers }: ComposeCluster): ComposeCluster["brokers"] {
+  return brokers.map((broker) => ({ ...broker, listeners: broker.listeners.map((each) => ({ ...each, port: null })) }));
 }
 
 /** Joins the notes that differ only in their service. */
@@ -82,14 +95,16 @@ function configuredServices(project: Project, overrides: Readonly<Record<string,
   const services = servicesOf(project).map((each) => withConfig(each, each.isRedpanda ? {} : forListeners));
   const groups = clustersOf(brokersAmong(services), services);
   const settings = services.flatMap((from) =>
-    from.steps.flatMap((step) => {
-      const effect = effectOf(step);
-      if (typeof effect === "string" || effect.setting === undefined) return [];
-      return {
-        setting: effect.setting,
-        members: groups[clusterAt(splitAddresses(step).addresses, from, groups, services)] ?? [],
-      };
-    }),
+    [...from.before, from, ...from.after]
+      .flatMap(({ steps }) => steps)
+      .flatMap((step) => {
+        const effect = effectOf(step);
+        if (typeof effect === "string" || effect.setting === undefined) return [];
+        return {
+          setting: effect.setting,
+          members: groups[clusterAt(splitAddresses(step).addresses, from, groups, services)] ?? [],
+        };
+      }),
   );
   return services.map((service) => {
     const own = settings.filter(({ members }) => members.includes(service)).map(({ setting }) => setting);
@@ -120,7 +135,12 @@ function clustersIn(
     try {
       return {
         ...clusterOf(members, isSecure, notes),
-        registry: registry && { name: registry.name, port: registryPort(registry), variables: registry.environment },
+        registry: registry && {
+          name: registry.name,
+          port: registryPort(registry),
+          containerPorts: registryListeners(registry),
+          variables: registry.environment,
+        },
       };
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
@@ -167,13 +187,17 @@ function clusterOf(members: Members, isSecure: boolean, notes: string[]): Omit<C
     const others = original.ports.map(({ published }) => published).filter((port) => !served.includes(port));
     if (others.length > 0) notes.push(`${original.name}: these ports stay closed: ${others.join(", ")}.`);
   }
-  if (unfixed) notes.push(`${unfixed.name} has no fixed port, so the brokers of its cluster use free ports.`);
+  if (unfixed && ports.length > 0)
+    notes.push(`${unfixed.name} has no fixed port, so the brokers of its cluster use free ports.`);
   const setup = new Setup(members.length);
   setup.add(members[0].name, { users: [...users] });
   return {
     names: members.map(({ name }) => name),
     brokerIds: distinct("id", members.map(idOf)),
     advertisedHost: main[0].host === "127.0.0.1" ? undefined : "localhost",
+    containerPorts: originals.map(
+      ({ listeners }) => new Map(listeners.map(({ name, boundPort }) => [name, boundPort])),
+    ),
     brokerPorts: unfixed ? null : ports,
     properties,
     brokers,
@@ -244,10 +268,14 @@ function storeOf({ environment }: Service): string {
   );
 }
 
-function registryPort(service: Service): number | undefined {
+function registryListeners(service: Service): number[] {
   const listeners =
     service.environment.SCHEMA_REGISTRY_LISTENERS ?? redpandaOptions(service)["schema-registry-addr"]?.join();
-  const own = (listeners?.match(/(?<=:)\d+/g) ?? [8081]).map(Number);
+  return (listeners?.match(/(?<=:)\d+/g) ?? [8081]).map(Number);
+}
+
+function registryPort(service: Service): number | undefined {
+  const own = registryListeners(service);
   if (service.isOnHostNetwork) return own[0];
   return service.ports.find(({ published, target }) => published > 0 && own.includes(target))?.published;
 }

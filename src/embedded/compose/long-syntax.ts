@@ -1,10 +1,12 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
-import { isPlainObject } from "../../embedded/options.js";
 import { Failure } from "../../runtime/failure.js";
-import { type Fields, listOf, mappingOf } from "./fields.js";
+import { isPlainObject } from "../options.js";
+import { type Fields, fieldsOf, listOf, mappingOf } from "./fields.js";
 import type { Variables } from "./interpolation.js";
 import { splitWords } from "./shell-words.js";
+
+export const HOOKS: readonly string[] = ["pre_start", "post_start"];
 
 /** Returns a service in the long syntax of Compose, with paths that no longer depend on `folder`. */
 export function inLongSyntax(service: Fields, folder: string, variables: Variables): Fields {
@@ -16,6 +18,8 @@ export function inLongSyntax(service: Fields, folder: string, variables: Variabl
       const { source, target = source } = named("source", each);
       return { source, target: String(target).replace(/^(?!\/)/, within) };
     });
+  const hooks = (value: unknown): Fields[] =>
+    listOf(value).map((hook) => inLongSyntax(fieldsOf(hook), folder, variables));
   const forms: Record<string, (value: unknown) => unknown> = {
     // An included file passes on its own variables, but only in a list.
     environment: (value) =>
@@ -24,6 +28,8 @@ export function inLongSyntax(service: Fields, folder: string, variables: Variabl
           ? value.map((each) => (variables[each] === undefined ? each : `${each}=${variables[each]}`))
           : value,
       ),
+    pre_start: hooks,
+    post_start: hooks,
     networks: mappingOf,
     command: words,
     entrypoint: words,

@@ -13,12 +13,12 @@ function clusterIn(...files: Parameters<typeof clustersIn>): ComposeCluster & Pi
   return { ...clusters[0], notes };
 }
 
-function clustersIn(compose: string | Buffer, others: Record<string, string> = {}): ComposeClusters {
+function clustersIn(compose: string | Buffer, others: Record<string, string> = {}, environment = {}): ComposeClusters {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-compose-"));
   try {
     for (const [name, text] of Object.entries({ ...others, "compose.yaml": compose }))
       writeFileSync(join(folder, name), text);
-    return readComposeClusters([join(folder, "compose.yaml")], {}, false);
+    return readComposeClusters([join(folder, "compose.yaml")], environment, false);
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -251,4 +251,49 @@ test("every short text survives escaping, and is either interpolated or refused"
       assert.ok(error instanceof Failure, text);
     }
   }
+});
+
+test("hooks apply in their order, with their own variables, folder and image", () => {
+  const { setup, notes } = clusterIn(
+    `services:
+  kafka:
+    image: apache/kafka
+    ports: ["9092:9092"]
+    environment: [TOPIC=inherited]
+    volumes: [".:/own"]
+    pre_start: [{ image: busybox, command: ./make-certificates }]
+    post_start: [{ command: sh create.sh, working_dir: /own, environment: [TOPIC=after] }]
+  app:
+    image: shop
+    entrypoint: [serve-shop]
+    environment: { TOPIC: inherited }
+    volumes: [".:/own"]
+    pre_start:
+      - { image: apache/kafka, command: sh /own/create.sh }
+      - { image: redpandadata/redpanda, command: topic create from-rpk }
+      - { command: [sh, /own/create.sh], environment: { TOPIC: before } }
+      - { command: ./migrate }`,
+    { "create.sh": "kafka-topics.sh --create --topic $TOPIC" },
+  );
+  assert.deepEqual(
+    setup.topics.map(({ name }) => name),
+    ["after", "inherited", "from-rpk", "before"],
+  );
+  assert.deepEqual(notes, ["Not started: app.", "kafka: not run: `./make-certificates`."]);
+});
+
+// Docker Compose 5.5.1 gave these answers.
+test("the project's name and `.env` follow Compose's variables", () => {
+  const compose = `name: Shop-\${N:-x}
+services: { kafka: { image: apache/kafka, environment: { KAFKA_CREATE_TOPICS: $COMPOSE_PROJECT_NAME } } }`;
+  const nameWith = (environment: object, more = {}): string =>
+    clusterIn(compose, { ".env": "N=Other.X", ...more }, environment).setup.topics[0].name;
+  assert.equal(nameWith({}), "shop-otherx");
+  assert.equal(nameWith({ COMPOSE_PROJECT_NAME: "" }), "shop-otherx");
+  assert.equal(nameWith({ COMPOSE_PROJECT_NAME: "shell" }), "shell");
+  assert.equal(nameWith({}, { ".env": "COMPOSE_PROJECT_NAME=dot" }), "dot");
+  assert.equal(nameWith({}, { "compose.override.yaml": "name: _second" }), "second");
+  assert.equal(nameWith({ COMPOSE_DISABLE_ENV_FILE: "true" }), "shop-x");
+  assert.equal(nameWith({ COMPOSE_DISABLE_ENV_FILE: "0" }), "shop-otherx");
+  assert.throws(() => nameWith({ COMPOSE_DISABLE_ENV_FILE: "yes" }), /COMPOSE_DISABLE_ENV_FILE is "yes"/);
 });

@@ -1,8 +1,9 @@
 // What a service's container would have: its variables, ports, files and commands.
 import { existsSync, readdirSync } from "node:fs";
-import { ContainerFiles, isFile, type Mount } from "../../embedded/switching/container-files.js";
 import { Failure } from "../../runtime/failure.js";
+import { ContainerFiles, isFile, type Mount } from "../switching/container-files.js";
 import { readBuild } from "./dockerfile.js";
+import { merge } from "./documents.js";
 import { type Fields, fieldsOf, listOf } from "./fields.js";
 import type { Project } from "./project.js";
 import { ScriptSteps, type Step } from "./script-steps.js";
@@ -29,10 +30,13 @@ export interface Service {
   readonly files: ContainerFiles;
   /** Whether it replaces the command of its image. */
   readonly hasCommand: boolean;
-  /** The steps of the command and the hooks, and those of the health check that create something. */
+  /** The steps of the command, and those of the health check that create something. */
   readonly steps: readonly Step[];
   /** What could not be read, for the user. */
   readonly unread: readonly string[];
+  /** Its hooks `pre_start` and `post_start`, each as a service with the same name. */
+  readonly before: readonly Service[];
+  readonly after: readonly Service[];
 }
 
 export function servicesOf(project: Project): Service[] {
@@ -40,7 +44,7 @@ export function servicesOf(project: Project): Service[] {
   return started.map(([name, fields]) => serviceOf(name, fields, project));
 }
 
-function serviceOf(name: string, fields: Fields, project: Project): Service {
+function serviceOf(name: string, fields: Fields, project: Project, isHook = false): Service {
   const built = readBuild({ context: fieldsOf(fields.build).folder, ...fieldsOf(fields.build) });
   const image =
     [built.base, String(fields.image ?? "")].find((each) => /kafka|confluent/.test(each)) ??
@@ -52,7 +56,6 @@ function serviceOf(name: string, fields: Fields, project: Project): Service {
   const command = [fields.entrypoint ?? built.entrypoint, fields.command ?? (fields.entrypoint ? [] : built.command)]
     .flat()
     .map(String);
-  const hooks = listOf(fields.post_start).map((hook) => fieldsOf(hook).command);
   const unread = built.unread.map((line) => `not run: ${showCommand([line])}`);
   if (replicasOf(fields) > 1) unread.push(`only one of its ${replicasOf(fields)} replicas counts`);
   let ownSteps = Number.POSITIVE_INFINITY;
@@ -62,8 +65,7 @@ function serviceOf(name: string, fields: Fields, project: Project): Service {
       isRedpanda && !fields.entrypoint && /^(redpanda|start|topic|cluster|acl|security)\b/.test(command[0] ?? "");
     script.add(isForRpk ? ["rpk", ...splitWords(command.join(" ").replace(/^start/, "redpanda start"))] : command);
     if (isRedpanda && !fields.entrypoint && files.has(REDPANDA_ENTRY)) script.add([REDPANDA_ENTRY]);
-    for (const hook of hooks) script.add(typeof hook === "string" ? splitWords(hook) : listOf(hook).map(String));
-    for (const path of initScripts(files)) script.add([path]);
+    for (const path of isHook ? [] : initScripts(files)) script.add([path]);
     ownSteps = script.steps.length;
     const [kind = "", ...check] = listOf(fieldsOf(fields.healthcheck).test).map(String);
     script.add(kind === "CMD" ? check : ["sh", "-c", check[0] ?? kind]);
@@ -92,7 +94,20 @@ function serviceOf(name: string, fields: Fields, project: Project): Service {
       ({ words }, at) => at < ownSteps || words.some((word) => /^(--)?(create|alter|add)$/.test(word)),
     ),
     unread,
+    before: listOf(fields.pre_start).map((hook) => hookOf(name, fields, fieldsOf(hook), project)),
+    // This hook runs in the service's container, without the image's entry point.
+    after: listOf(fields.post_start)
+      .map(fieldsOf)
+      .map(({ command = [], ...hook }) => hookOf(name, fields, { ...hook, entrypoint: command }, project)),
   };
+}
+
+/** A hook has the service's image, variables and files, unless it has its own. */
+function hookOf(name: string, service: Fields, hook: Fields, project: Project): Service {
+  const { image, build, environment, working_dir, volumes, configs, secrets, network_mode } = service;
+  const inherited = { environment, working_dir, volumes, configs, secrets, network_mode };
+  const fields = merge({ ...inherited, ...(hook.image ? {} : { image, build }) }, { fields: hook, resets: [] });
+  return serviceOf(name, fields, project, true);
 }
 
 function replicasOf({ scale, deploy }: Fields): number {

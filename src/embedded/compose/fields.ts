@@ -1,8 +1,8 @@
 // The values of a compose file, which are not validated.
 import { readFileSync } from "node:fs";
 import { decodeTextFile } from "../../core/config/file-text.js";
-import { isPlainObject } from "../../embedded/options.js";
 import { Failure, messageOf } from "../../runtime/failure.js";
+import { isPlainObject } from "../options.js";
 
 export type Fields = Record<string, unknown>;
 

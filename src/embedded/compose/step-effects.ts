@@ -1,7 +1,7 @@
 // Decides what a command in a service's script does to the cluster.
 import { parseArgs } from "node:util";
 import { isTopicName } from "../../admin/topics/topic-spec.js";
-import type { SeedTopic } from "../../embedded/seed/seed-file.js";
+import type { SeedTopic } from "../seed/seed-file.js";
 import type { Step } from "./script-steps.js";
 import { isComputed } from "./shell-words.js";
 
