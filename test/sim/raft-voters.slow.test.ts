@@ -83,7 +83,21 @@ test("two voters elect a leader again if theirs fails before the other has learn
   assert.ok(world.propose() !== null);
   world.run(2000);
   for (const { raft } of world.nodes)
-    assert.deepEqual([raft?.voterIds(), raft?.highWatermark], [[1, 2], raft?.logEndOffset]);
+    assert.deepEqual([raft?.voterIds(), raft?.highWatermark], [[other.id], raft?.logEndOffset]);
+});
+
+test("three of four voters elect a leader if theirs fails when only the removed one has learned of its removal", () => {
+  const world = startWorld(3, 4, 4);
+  world.run(1000);
+  const leader = leaderOf(world);
+  const [removed, ...others] = world.nodes.filter((node) => node !== leader);
+  for (const node of others) world.stop(node, false);
+  removeVoter(world, removed);
+  world.runUntil(() => removed.raft?.voterIds().length === 3, 1000);
+  world.stop(leader, false);
+  for (const node of others) world.start(node);
+  world.runUntil(() => others.some((node) => node === world.leader()), 10_000);
+  assert.ok(!leaderOf(world).raft?.voterIds().includes(removed.id));
 });
 
 test("a leader that has long been the only voter keeps leading when another controller joins", () => {

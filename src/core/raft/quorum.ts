@@ -66,7 +66,7 @@ const FORMER_LEADER_MS = 250;
 export class Quorum {
   readonly local: ReplicaKey;
   state: QuorumRole = new Unattached(0, null, null, Number.POSITIVE_INFINITY);
-  /** Returns whether this voter may stand for election. If not, it behaves like an observer. */
+  /** Returns whether this replica may stand for election. If not, it behaves like an observer. */
   mayStand: () => boolean;
   readonly times: QuorumTimeouts;
   private readonly delays: ElectionDelays;
@@ -93,7 +93,7 @@ export class Quorum {
     endpointsOf: (id: number) => readonly RaftEndpoint[],
   ) {
     this.local = local;
-    this.mayStand = () => true;
+    this.mayStand = () => voterSet().isVoter(local);
     this.times = times;
     this.delays = new ElectionDelays(random, times.electionTimeoutMs);
     this.voterSet = voterSet;
@@ -108,9 +108,9 @@ export class Quorum {
     return this.voterSet();
   }
 
-  /** Whether this replica is a voter that may stand for election. */
+  /** Whether this replica acts as a voter, and so may stand for election. */
   get isVoter(): boolean {
-    return this.voterSet().isVoter(this.local) && this.mayStand();
+    return this.mayStand();
   }
 
   /** Returns whether a request for `voterId` is meant for this node. Early versions of the requests have −1. */
@@ -354,7 +354,7 @@ export class Quorum {
         this.releasePreVotes(state.leaderId);
       }
     }
-    // A voter that may not stand stays a follower when its leader falls silent.
+    // A replica that may not stand stays a follower when its leader falls silent.
     if (state.name === "follower" && nowMs >= state.fetchTimeoutAtMs && !this.mayStand()) state.hasFetched = false;
     if (!state.canGrantVote(candidate, isUpToDate, true)) return false;
     if (nowMs < this.reservedUntilMs && this.reservedFor !== candidate.id) return false;

@@ -130,7 +130,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     const peers = new Peers(toPeers, `raft-client-${config.nodeId}`, this.requestTimeoutMs, this);
     this.peers = new QuorumPeers(this.quorum, this.history, this.localVoter, listenerName, peers);
     this.standing = new Standing(this, options.memory);
-    this.quorum.mayStand = () => this.standing.rules.stands;
+    this.quorum.mayStand = () => this.standing.mayStand;
     this.election = new DurableElection(this);
     this.voterPoll = new VoterPoll(this);
     this.voterChanges = new VoterChanges(this);

@@ -20,6 +20,7 @@ import {
   isOnlyVoter,
   type LoggedVoters,
   type LogPosition,
+  mayStand,
   NO_RECORDS,
   type StandingState,
   startVerdict,
@@ -130,6 +131,12 @@ export class Standing implements VoterFileOwner {
     return CONDUCT_RULES[this.conduct];
   }
 
+  get mayStand(): boolean {
+    const { history } = this.node.raftLog;
+    const offset = history.votersOffset ?? -1;
+    return mayStand(this.facts, offset < this.committedOffset ? null : history.votersAt(offset - 1));
+  }
+
   /** The voters in this node's log. A damaged log is not read, so any other log has later ones. */
   get loggedVoters(): LoggedVoters {
     return { end: this.isLogDamaged ? NO_RECORDS : this.ownPosition, voters: this.node.quorum.voters };
@@ -218,11 +225,11 @@ export class Standing implements VoterFileOwner {
   }
 
   /** Returns what this node thinks of a candidate. One with records shows a blank node that the cluster exists. */
-  judge(request: Pick<VoteFacts, "candidate" | "candidateEnd" | "epoch" | "isPreVote">): VoteVerdict {
+  judge(request: Pick<VoteFacts, "candidateEnd" | "epoch" | "isPreVote">): VoteVerdict {
     const { candidateEnd } = request;
     if (this.isBlank && candidateEnd.offset > 0 && isAhead(candidateEnd, this.ownPosition)) this.forget();
     const { state, position, votedUpTo } = this;
-    return voteVerdict({ ...request, state, position, votedUpTo, voters: this.node.quorum.voters });
+    return voteVerdict({ ...request, state, position, votedUpTo });
   }
 
   /** Calls `done` once the voter file has `election`. */

@@ -119,7 +119,7 @@ function decideVote(node: ElectionRequestsOwner, voterId: number, partition: Vot
   if (isMisdirected(node, voterId, partition.voterDirectoryId)) return [ErrorCode.INVALID_VOTER_KEY, false];
   const theirs = { epoch: lastOffsetEpoch, offset: lastOffset };
   const candidate = { id: replicaId, directoryId: partition.replicaDirectoryId };
-  const verdict = node.standing.judge({ candidate, candidateEnd: theirs, epoch: replicaEpoch, isPreVote: preVote });
+  const verdict = node.standing.judge({ candidateEnd: theirs, epoch: replicaEpoch, isPreVote: preVote });
   if (verdict === "abstain") return [ErrorCode.NONE, false];
   const hasLongerLog = isAhead(theirs, node.standing.position);
   return [ErrorCode.NONE, quorum.vote(candidate, verdict === "up to date", hasLongerLog, preVote, now)];

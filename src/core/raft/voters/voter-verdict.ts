@@ -99,18 +99,29 @@ export function conductOf(facts: VoterFacts): Conduct {
   return firstThatApplies(CONDUCTS, facts, "lead alone");
 }
 
+/**
+ * Returns whether a node may stand for election. One that is being removed may, because it refuses its vote to shorter
+ * logs, and the others may need that vote until they have the record that removes it. `uncommittedFrom` has the voters
+ * before the latest change, or is null if that is committed.
+ */
+export function mayStand(facts: VoterFacts, uncommittedFrom: VoterSet | null): boolean {
+  const { voters, local } = facts;
+  const candidates = voters.ids.includes(local.id) ? voters : (uncommittedFrom ?? voters);
+  return candidates.isVoter(local) && CONDUCT_RULES[conductOf(facts)].stands;
+}
+
 export function isOnlyVoter(voters: VoterSet, key: ReplicaKey): boolean {
   return voters.size === 1 && voters.isVoter(key);
 }
 
 // ---- Whom the node may elect
 
-export interface VoteFacts extends Pick<VoterFacts, "state" | "voters"> {
+export interface VoteFacts {
+  readonly state: StandingState;
   /** End of the log that the node answers for, which may be beyond the log that it has. */
   readonly position: LogPosition;
   /** Highest epoch in which the node may have cast a vote that it has forgotten. */
   readonly votedUpTo: number;
-  readonly candidate: ReplicaKey;
   readonly candidateEnd: LogPosition;
   readonly epoch: number;
   readonly isPreVote: boolean;
@@ -122,9 +133,6 @@ const VOTES: Cases<VoteVerdict, VoteFacts> = [
   ["abstain", ({ state }) => state === "amnesiac"],
   ["abstain", ({ isPreVote, epoch, votedUpTo }) => !isPreVote && epoch <= votedUpTo],
   ["up to date", ({ position, candidateEnd }) => !isAhead(position, candidateEnd)],
-  // Nothing in this log was committed without the candidate. If that has missed this node's removal, it needs this
-  // vote, and no other node can be elected. A damaged log may have lost later voters.
-  ["up to date", ({ state, voters, candidate }) => state === "whole" && isOnlyVoter(voters, candidate)],
 ];
 
 /** Returns what a node thinks of a candidate's log. Raft's other conditions for a vote are in `Quorum.vote`. */
