@@ -103,7 +103,7 @@ export const SUITES = [
     { name: "platform-macos", ...emulating("darwin", PLATFORM), lane: DEFAULT_PORTS },
     { name: "kubernetes", owns: ["test/kubernetes/"], needs: ["kcat", "python"] },
     { name: "keycloak", owns: ["test/browser/sign-in/keycloak."], needs: [...JAVA, "maven", "chromium"] },
-    { name: "explorer", owns: ["test/sim/explorer/large."] },
+    { name: "explorer", owns: ["test/sim/explorer/large.", "test/sim/quorum-explorer/large."] },
     { name: "mutants", owns: ["test/sim/explorer/mutants."] },
     { name: "dockerfile", owns: ["test/image/dockerfile."] },
     { name: "release", owns: ["test/release/"], needs: [...JAVA, "maven", "python", "go", "helm"] },

@@ -18,6 +18,7 @@ test("the gate plans every file, and the long ones last, in an order that its se
     "test/release/rehearsal.test.ts",
     "test/sim/explorer/large.slow.test.ts",
     "test/sim/explorer/mutants.slow.test.ts",
+    "test/sim/quorum-explorer/large.slow.test.ts",
   ]);
   assert.ok(planned.slice(planned.findIndex(isLong)).every(isLong));
   assert.notDeepEqual(plan(), planned);

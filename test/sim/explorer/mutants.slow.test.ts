@@ -1,4 +1,5 @@
-// Every condition of the election, truncation and high-watermark rules must be needed by a test or by the explorer.
+// Every condition of the rules for elections, truncation, the high watermark and voters must be needed by a test or by
+// an explorer.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -15,8 +16,8 @@ const CONTROLLER_TESTS = [
   "brokers",
 ].map((name) => `metadata/controller/${name}`);
 
-/** Modules of `src/core/`, the declarations in them that are rules, and their unit tests. */
-const RULES: readonly (readonly [string, RegExp, readonly string[]])[] = [
+/** Modules of `src/core/`, the declarations in them that are rules, their unit tests, and their explorer's folder. */
+const RULES: readonly (readonly [string, RegExp, readonly string[], string?])[] = [
   ["metadata/election-verdict", /./, ["metadata/election-verdict"]],
   ["metadata/controller/evidence-election", /Of$|^isAboutToReport$/, CONTROLLER_TESTS],
   [
@@ -26,6 +27,7 @@ const RULES: readonly (readonly [string, RegExp, readonly string[]])[] = [
   ],
   ["replication/replica-rules", /./, ["replication/replica-rules"]],
   ["replication/fetcher/follower-log", /^divergingOffset$/, ["replication/replica-rules"]],
+  ["raft/voters/voter-verdict", /./, ["raft/voters/voter-verdict"], "../quorum-explorer"],
 ];
 
 /** Returns the name of the first test in `files` that fails with `source` in place of a module; null if none does. */
@@ -41,12 +43,12 @@ function firstFailure(module: URL, source: string, files: readonly URL[], patter
   return status === 0 ? null : (/^not ok \d+ - (.*)/m.exec(stdout)?.[1] ?? assert.fail(stderr));
 }
 
-for (const [path, names, unitTests] of RULES) {
+for (const [path, names, unitTests, folder = "."] of RULES) {
   const module = new URL(`${path}.js`, CORE);
   const original = readFileSync(module, "utf8");
   const mutants = [...mutantsOf(original, names)];
   const files = unitTests.map((each) => new URL(`${each}.test.js`, CORE));
-  const explorer = [new URL("explorer.slow.test.js", import.meta.url)];
+  const explorer = [new URL(`${folder}/explorer.slow.test.js`, import.meta.url)];
 
   test(`${path} has conditions, and passes its tests unchanged`, () => {
     assert.ok(mutants.length > 0);

@@ -1,0 +1,3 @@
+import { LARGE, testSearches } from "./searches.js";
+
+testSearches(LARGE);
