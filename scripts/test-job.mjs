@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync } from "node
 import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "./build.mjs";
+import { startLimit, starvedMs } from "./hang-limit.mjs";
 import { isInterrupted, onInterruption } from "./interruption.mjs";
 import { clearScratch, removeScratch } from "./scratch.mjs";
 
@@ -23,11 +24,14 @@ const HEAP_FLAGS = ["--min-semi-space-size=32", "--max-semi-space-size=32", "--i
 const QUICK_FLAGS = [...HEAP_FLAGS, "--no-turbo-inlining", "--no-flush-bytecode"];
 /** Unit of the times in /proc, which is the same on every Linux. */
 const MS_PER_TICK = 10;
+/** Node runs a timer with a longer delay immediately. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Runs a job and returns its outcome. The job's process imports the test `files`, or runs Node with
  * `args`. After `timeoutMs`, the process is terminated along with those that it started, and the job
- * fails. If `remainingMs` pass first, the rest of the job counts as skipped.
+ * fails; for a quick job, the time that it waits for a core does not count. If `remainingMs` pass
+ * first, the rest of the job counts as skipped.
  */
 export async function runJob(job, remainingMs) {
   const { args, environment, timeoutMs, isBackground } = job;
@@ -46,23 +50,32 @@ export async function runJob(job, remainingMs) {
   const forget = onInterruption(() => clearScratch(scratch, child).then(() => removeScratch(results)));
   let clearing = null;
   let events = null;
-  const end = () => {
+  let isSkipped = false;
+  const end = (isDeadline) => {
+    if (clearing !== null) return;
+    isSkipped = isDeadline;
     // Tests that fail only because their processes are terminated do not count.
     events = readEvents(report);
     clearing = clearScratch(scratch, child);
   };
-  const timer = setTimeout(end, Math.min(timeoutMs, remainingMs));
+  // Slow jobs get no such allowance, because one that hangs must fail before the gate's deadline skips it.
+  const cancelLimit = startLimit(
+    timeoutMs,
+    () => (job.isQuick ? starvedMs(child.pid) : 0),
+    () => end(false),
+  );
+  const deadline = setTimeout(end, Math.min(remainingMs, MAX_TIMER_MS), true);
   const { exit, cpuMs } = await new Promise((resolve) =>
     child.on("close", (code, signal) => {
       // After an interruption, the promise never settles, so that no other job starts.
       if (!isInterrupted()) resolve({ exit: code ?? signal, cpuMs: takeProcessorTime() });
     }),
   );
-  clearTimeout(timer);
+  cancelLimit();
+  clearTimeout(deadline);
   await clearing;
   forget();
   events ??= args === undefined ? readEvents(report) : commandEvents(job, exit);
-  const isSkipped = clearing !== null && remainingMs < timeoutMs;
   const problem = clearing === null ? unreportedProblem(events, exit) : `timed out after ${timeoutMs} ms`;
   if (isSkipped) events.push({ kind: "skip", name: job.name, detail: "still running at the deadline" });
   else if (problem !== null) events.push({ kind: "fail", name: "", detail: problem });

@@ -92,7 +92,7 @@ test("Metadata creates an unknown topic only if the client allows it", async () 
   assert.equal(await metadata("unwanted", false), "UNKNOWN_TOPIC_OR_PARTITION");
   // Apache Kafka responds before the topic is created.
   assert.equal(await metadata("wanted", true), engine === "kafka" ? "UNKNOWN_TOPIC_OR_PARTITION" : "NONE");
-  await until("the topic exists", 10_000, async () => (await metadata("wanted", false)) === "NONE");
+  await until("the topic exists", 60_000, async () => (await metadata("wanted", false)) === "NONE");
   assert.equal(await metadata("unwanted", false), "UNKNOWN_TOPIC_OR_PARTITION");
 });
 
@@ -156,7 +156,7 @@ test("producer ids are unique across brokers", async () => {
   for (const id of [1, 2, 3]) {
     const other = await BrokerLink.open({ host: "127.0.0.1", port: cluster.broker(id).plan.port });
     for (let i = 0; i < 3; i++) {
-      await until("a producer id is assigned", 10_000, async () => {
+      await until("a producer id is assigned", 60_000, async () => {
         const { errorCode, producerId } = await other.call(Apis.InitProducerId, {
           transactionalId: null,
           transactionTimeoutMs: 1000,
@@ -183,7 +183,7 @@ test("config changes are validated, and DescribeConfigs reports their source", a
   assert.equal(await alter(2, "nobody-made-this", "retention.ms", "1"), "UNKNOWN_TOPIC_OR_PARTITION");
   assert.equal(await alter(4, "2", "log.retention.ms", "1000"), "INVALID_REQUEST", "config of another broker");
   assert.equal(await alter(99, "x", "y", "z"), "INVALID_REQUEST");
-  await until("the config is described", 10_000, async () => {
+  await until("the config is described", 60_000, async () => {
     const { results } = await request(Apis.DescribeConfigs, 4, {
       resources: [{ resourceType: 2, resourceName: "known", configurationKeys: ["retention.ms"] }],
       includeSynonyms: true,

@@ -38,7 +38,8 @@ test("an optional part gets the program that is running, and does not compile it
 test("`holdfast serve` loads no second core beside the broker's program", (context) => {
   const coverage = mkdtempSync(join(tmpdir(), "holdfast-coverage-"));
   context.after(() => rmSync(coverage, { recursive: true }));
-  const env = { ...process.env, NODE_V8_COVERAGE: coverage };
+  // Under npm, a command that runs for 300 ms also loads the code that watches npm.
+  const env = { ...process.env, npm_execpath: undefined, NODE_V8_COVERAGE: coverage };
   spawnSync(process.execPath, [MAIN, "serve", "--config", "missing"], { env });
   const { result } = JSON.parse(readFileSync(join(coverage, readdirSync(coverage)[0]), "utf8"));
   const modules = (result as { url: string }[])

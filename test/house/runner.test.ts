@@ -49,6 +49,17 @@ test("a run with hanging test files ends and reports each of them by name", () =
   assert.match(output, /^FAILED: second\n +timed out after 1000 ms$/m);
 });
 
+test("the time in which a job waits for a core does not count towards its limit", async () => {
+  const { startLimit, starvedMs } = await import(pathToFileURL(join(root, "scripts", "hang-limit.mjs")).href);
+  const begin = Date.now();
+  let checks = 0;
+  // Until the third check, the job has only waited.
+  const excusedMs = () => (++checks < 3 ? Date.now() - begin : 0);
+  await new Promise((resolve) => startLimit(1, excusedMs, resolve));
+  assert.equal(checks, 3);
+  assert.ok(starvedMs(process.pid) >= 0);
+});
+
 test("each way in which a test file can fail is counted, and explained after the summary", () => {
   const output = outputOf({
     passes: 'test("passes", () => {}); test("skips", { skip: "a reason" }, () => {});',
