@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { describe, type TestContext, test } from "node:test";
 import type { ChaosOptions } from "../../src/chaos/options.js";
 import { reportText } from "../../src/cli/chaos/report-text.js";
 import { Holdfast } from "../../src/embedded/holdfast.js";
@@ -36,40 +36,47 @@ async function verdictsOf(
   return { verdicts, text };
 }
 
-test("Kafka Streams' WordCountDemo is exactly-once, but stops at a failed send or a tombstone", {
-  skip,
-}, async (context) => {
-  const { verdicts, text } = await verdictsOf(
-    context,
-    "org.apache.kafka.streams.examples.wordcount.WordCountDemo",
-    ["bootstrap.servers=$KAFKA_BROKERS", "state.dir=state-$HOLDFAST_INSTANCE", "processing.guarantee=exactly_once_v2"],
-    // Each id is a word of its own, and so the key of one output.
-    {
-      input: "streams-plaintext-input",
-      output: "streams-wordcount-output",
-      record: "{{id}}",
-      transactionalInput: true,
-    },
-  );
-  assert.deepEqual(verdicts, ["send-fails stalled", "poison stalled"], text);
-  assert.match(text, /With Kafka Streams, .*setUncaughtExceptionHandler/);
-});
+// Both runs spend most of their time waiting for a program that has stalled.
+describe("programs of Apache Kafka", { concurrency: true }, () => {
+  test("Kafka Streams' WordCountDemo is exactly-once, but stops at a failed send or a tombstone", {
+    skip,
+  }, async (context) => {
+    const { verdicts, text } = await verdictsOf(
+      context,
+      "org.apache.kafka.streams.examples.wordcount.WordCountDemo",
+      [
+        "bootstrap.servers=$KAFKA_BROKERS",
+        "state.dir=state-$HOLDFAST_INSTANCE",
+        "processing.guarantee=exactly_once_v2",
+      ],
+      // Each id is a word of its own, and so the key of one output.
+      {
+        input: "streams-plaintext-input",
+        output: "streams-wordcount-output",
+        record: "{{id}}",
+        transactionalInput: true,
+      },
+    );
+    assert.deepEqual(verdicts, ["send-fails stalled", "poison stalled"], text);
+    assert.match(text, /With Kafka Streams, .*setUncaughtExceptionHandler/);
+  });
 
-test("MirrorMaker 2 loses nothing, but its task stops at a failed send", { skip }, async (context) => {
-  const { verdicts, text } = await verdictsOf(
-    context,
-    "org.apache.kafka.connect.mirror.MirrorMaker",
-    [
-      ...["clusters=a,b", "a.bootstrap.servers=$KAFKA_BROKERS", "b.bootstrap.servers=$KAFKA_BROKERS"],
-      ...["a->b.enabled=true", "topics=orders", "emit.heartbeats.enabled=false", "emit.checkpoints.enabled=false"],
-    ],
-    {
-      input: "orders",
-      output: "a.orders",
-      only: ["first-batch-fails", "send-fails", "kill-before-commit", "leader-dies", "poison"],
-      patienceMs: 45_000,
-    },
-  );
-  assert.deepEqual(verdicts, ["send-fails stalled", "kill-before-commit not-triggered"], text);
-  assert.match(text, /With Kafka Connect, .*FAILED/);
+  test("MirrorMaker 2 loses nothing, but its task stops at a failed send", { skip }, async (context) => {
+    const { verdicts, text } = await verdictsOf(
+      context,
+      "org.apache.kafka.connect.mirror.MirrorMaker",
+      [
+        ...["clusters=a,b", "a.bootstrap.servers=$KAFKA_BROKERS", "b.bootstrap.servers=$KAFKA_BROKERS"],
+        ...["a->b.enabled=true", "topics=orders", "emit.heartbeats.enabled=false", "emit.checkpoints.enabled=false"],
+      ],
+      {
+        input: "orders",
+        output: "a.orders",
+        only: ["first-batch-fails", "send-fails", "kill-before-commit", "leader-dies", "poison"],
+        patienceMs: 45_000,
+      },
+    );
+    assert.deepEqual(verdicts, ["send-fails stalled", "kill-before-commit not-triggered"], text);
+    assert.match(text, /With Kafka Connect, .*FAILED/);
+  });
 });

@@ -95,6 +95,8 @@ function startLoad(topic: string) {
     await producer.disconnect();
     const successor = kafkaJs(cluster.bootstrapServers).producer({ transactionalId: topic });
     await successor.connect();
+    // kafkajs requests the producer's id only here, which aborts the transaction that the load has left open.
+    await successor.transaction();
     await successor.disconnect();
   };
   return { committed, aborted, stop };
