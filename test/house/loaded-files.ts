@@ -13,8 +13,8 @@ const ROOTED_PATH = new RegExp(
   "gi",
 );
 
-/** Paths outside the sources, test files that are only mentioned, and the file that only orders jobs. */
-const IGNORED = /^(\.|dist\b)|\.test\.ts$|test-times\.json$/;
+/** Paths outside the sources, test files that are only mentioned, the file that only orders jobs, and licences. */
+const IGNORED = /^(\.|dist\b)|\.test\.ts$|test-times\.json$|LICENSE$/;
 
 const exists = (path: string) => existsSync(join(root, path));
 const isFolder = (path: string) => statSync(join(root, path)).isDirectory();
@@ -37,7 +37,7 @@ function pathsIn(source: string): string[] {
   const code = read(program).replace(/^\s*(\/\/|\/?\*).*/gm, "");
   const relative = (code.match(RELATIVE_PATH) ?? []).map((path) => sourceOf(posix.join(program, "..", path)));
   // The product and the runner only mention such paths, in messages and tables.
-  const mayRead = !/^(src\/|scripts\/(suites|join-tests|parts|searches)\.)/.test(source);
+  const mayRead = !/^(src\/|scripts\/(suites|test-plan|join-tests|parts|searches)\.)/.test(source);
   const rooted = mayRead ? (code.match(ROOTED_PATH) ?? []) : [];
   return [...relative, ...rooted.map((words) => words.replaceAll('", "', "/").replace(/["`]/g, ""))]
     .filter((path) => !IGNORED.test(path) && exists(path))

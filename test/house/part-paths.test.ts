@@ -49,7 +49,7 @@ function undeclared({ name, command, dependsOn }: Part): string[] {
   assert.ok(entries.length > 0, `PROGRAMS does not say what the part ${name} runs`);
   const products = new Set([...tests.flatMap(productsOf), ...programs.flatMap(([, , used]) => used)]);
   const sources = [...products].flatMap((each) => SOURCES[each as string] ?? []);
-  return [...loadedFiles(entries), ...sources].filter((path) => !dependsOn(path));
+  return [...loadedFiles([...entries, "scripts/run-tests.mjs"]), ...sources].filter((path) => !dependsOn(path));
 }
 
 test("no part of `.ci/full` loads a file outside its paths in .ci/parts", () => {
