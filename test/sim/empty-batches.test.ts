@@ -71,8 +71,7 @@ function assertHidden(cluster: Cluster, id: number): void {
     assert.match(cluster.batches(0, { id, isolationLevel }), /^0 6( 7)?$/);
     assert.match(cluster.batches(2, { id, isolationLevel }), /^6( 7)?$/);
     assert.equal(cluster.batches(1, { id, isolationLevel, partitionMaxBytes: 1 }), "6");
-    // Only the last batch of a response may be empty.
-    assert.equal(cluster.batches(0, { id, isolationLevel, partitionMaxBytes: 300 }), "0 (3)");
+    assert.equal(cluster.batches(0, { id, isolationLevel, partitionMaxBytes: 300 }), "0");
   }
 }
 
@@ -132,7 +131,7 @@ test("a fetch at the empty end of a segment gets the records of the next one", (
 
 test("a fetch at the empty end of a log waits for records, and then gets the empty batch", () => {
   const cluster = withEmptyEnd();
-  assert.equal(cluster.batches(0), "0 (1)");
+  assert.equal(cluster.batches(0), "0");
   assert.equal(cluster.batches(1), "(1)");
   const startMs = cluster.nowMs;
   assert.equal(cluster.batches(1, { maxWaitMs: 500 }), "(1)");
@@ -155,6 +154,30 @@ test("a fetch at the empty end of a log waits for records, and then gets the emp
   cluster.send("rice", "3");
   cluster.run(100);
   assert.deepEqual(counts, [1]);
+});
+
+test("a fetch after the last record of a compacted batch gets the next batch", () => {
+  const cluster = new Cluster();
+  const keys = ["milk", "tea", "rice"].map((key) => ({ key: Buffer.from(key), value: Buffer.from("old") }));
+  const partitionData = [{ index: 0, records: buildBatch({ timestamp: START_WALL_MS }, keys, SIM_CODECS) }];
+  cluster.request(1, Apis.Produce, 9, { acks: -1, timeoutMs: 5000, topicData: [{ name: "t", partitionData }] });
+  for (const key of ["milk", "rice"]) cluster.send(key, "new");
+  cluster.run(1100);
+  cluster.send("salt", "new");
+  cluster.run(5000);
+  const firstBatches = [0, 1, 2].map((offset) => cluster.batches(offset, { partitionMaxBytes: 1 }));
+  assert.deepEqual(firstBatches, ["0", "0", "3"]);
+});
+
+test("a consumer advances through more empty batches than one fetch skips", () => {
+  const cluster = new Cluster({ "segment.ms": "10000" });
+  for (let producerId = 0; producerId < 150; producerId++) cluster.send("tea", "old", producerId, 0);
+  cluster.send("tea", "new");
+  cluster.run(11_000);
+  cluster.send("rice", "new");
+  cluster.run(5000);
+  assert.equal(cluster.batches(0, { partitionMaxBytes: 1 }), "(99)");
+  assert.equal(cluster.batches(100, { partitionMaxBytes: 1 }), "150");
 });
 
 test("a backup has the batches that compaction has emptied, by which a restored cluster recognizes retries", async () => {

@@ -6,6 +6,7 @@ import type { Partition } from "../partition.js";
 import type { FollowerFetch, WaitingFetch } from "../partition-waits.js";
 import { LeaderThrottle } from "../throttles/leader-throttle.js";
 import { noticeAfterRead } from "../tombstone-agreement.js";
+import { inOrderOfRecords } from "./aborted-order.js";
 import { LONE_BATCH_DELAY_MS } from "./empty-batches.js";
 import type { FetchPart } from "./fetch-part.js";
 import { type FetchReplicaContext, preparePart } from "./partition-read.js";
@@ -44,8 +45,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
   readonly rackId: string;
   /** Whether another replica wants batches for a hole in its log. Any replica may serve them. */
   isRepair = false;
-  /** Whether the reader is a consumer, rather than a replica or backup that copies the log (see `EmptyBatches`). */
-  protected skipsEmptyBatches = false;
+  /** Whether the reader is a consumer, rather than a replica or backup that needs the log as it is stored. */
+  protected isForConsumer = false;
   /** Identifies the connection on which the request arrived. */
   protected connection: object = this;
   /** Partitions to check, in the order in which they are read. */
@@ -257,14 +258,14 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
 
   /** Returns false if the read waits for the disk. */
   private readPart(part: FetchPart, log: Log): boolean {
-    while (log.read(part)) if (!this.mustReadAgain(part)) return true;
+    while (log.read(part)) if (!this.mustReadAgain(part, log)) return true;
     this.isReading = true;
     this.onMemoryUsed(this.bytes + this.slackBytes + part.maxBytes);
     return false;
   }
 
-  private mustReadAgain(part: FetchPart): boolean {
-    return this.skipsEmptyBatches && part.emptyBatches.skip(part);
+  private mustReadAgain(part: FetchPart, log: Log): boolean {
+    return this.isForConsumer && part.emptyBatches.skip(part, log.context);
   }
 
   /** Producers wait for an in-sync replica, so neither bulk writes nor replicas that are catching up use up its room. */
@@ -284,9 +285,9 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
     }
     this.run(() => {
       const { log } = part.partition as Partition;
-      if (log !== null && this.mustReadAgain(part) && !this.readPart(part, log)) return;
+      if (log !== null && this.mustReadAgain(part, log) && !this.readPart(part, log)) return;
       // A read in which no batch fitted counts too, so that a fetch without room does not try every partition.
-      if (part.emptyBatches.lone === null)
+      if (!part.emptyBatches.hasLone)
         this.slackBytes += Math.max(0, (part.loans[0]?.memory.length ?? part.maxBytes) - part.bytes);
       this.addResult(part);
       this.readNextParts();
@@ -320,7 +321,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
       if (part.compaction !== null) part.compaction = noticeAfterRead(partition.log, part.compaction);
       const isFull = part.nextOffset < part.maxOffset && (part.bytes > 0 || !part.minOneBatch);
       if (!isFull) this.canGrow = true;
-      if (part.emptyBatches.lone !== null) this.hasLoneBatch = true;
+      if (part.emptyBatches.hasLone) this.hasLoneBatch = true;
       this.bytesReadable += isFull ? Math.max(part.bytes, part.maxBytes) : part.bytes;
       this.bytes += part.bytes;
       if (part.givesWay) this.bulkBytes += part.bytes;
@@ -329,6 +330,7 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
         part.aborted =
           part.remote?.aborted ??
           (part.bytes === 0 ? NO_ABORTED : partition.log.abortedTransactions(part.startOffset, part.nextOffset));
+        if (this.isForConsumer) part.aborted = inOrderOfRecords(part.aborted, part.chunks);
       }
       if (part.remote !== null) this.onRemoteResult(part.bytes, part.remote.waitMs);
     }
@@ -361,7 +363,10 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
       this.isDone = true;
       this.onMemoryUsed(0);
       this.stopWaiting();
-      if (this.hasLoneBatch) for (const part of this.parts) part.addLoneBatch();
+      if (this.hasLoneBatch) {
+        const { digest } = (this.manager as FetchReplicaContext).ports;
+        for (const part of this.parts) part.emptyBatches.addLoneTo(part, digest);
+      }
       this.watched?.updateDue();
       this.throttle?.onResponse();
       if (!this.isFromFollower) this.updateStats();

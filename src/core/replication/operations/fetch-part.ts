@@ -176,16 +176,9 @@ export class FetchPart extends LogRead {
     this.emptyBatches.reset();
   }
 
-  /** Adds the last skipped batch to a result without records. */
-  addLoneBatch(): void {
-    const { lone } = this.emptyBatches;
-    if (lone === null || this.errorCode !== ErrorCode.NONE) return;
-    this.chunks = [lone];
-    this.bytes = lone.length;
-  }
-
   fail(errorCode: number): void {
     this.errorCode = errorCode;
+    this.emptyBatches.reset();
     this.highWatermark = -1;
     this.lastStableOffset = -1;
     this.logStart = -1;

@@ -103,7 +103,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       body.rackId,
     );
     this.isRepair = replicaId >= 0 && body.isRepair;
-    this.skipsEmptyBatches = replicaId < 0 && replicaId !== DEBUGGING_REPLICA && !body.wantsEmptyBatches;
+    this.isForConsumer = replicaId < 0 && replicaId !== DEBUGGING_REPLICA && !body.wantsEmptyBatches;
     this.connection = request.connection;
     this.request = request;
     this.scope = scope;

@@ -1,0 +1,33 @@
+import { batchBytes, isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.js";
+import type { AbortedTransaction } from "../../storage/log-read.js";
+
+/**
+ * Returns those of the aborted transactions that have records in `chunks`, in the order of these records. kafkajs takes
+ * at most one transaction from the list for each record. With any other list, it can therefore deliver aborted records,
+ * or drop committed ones. Each producer's transactions in `aborted` must be in order.
+ */
+export function inOrderOfRecords(
+  aborted: readonly AbortedTransaction[],
+  chunks: readonly Uint8Array[],
+): readonly AbortedTransaction[] {
+  if (aborted.length < 2) return aborted;
+  /** Each producer's transactions that no batch has reached, the last one first. */
+  const upcoming = new Map<number, AbortedTransaction[]>();
+  for (const transaction of aborted.toReversed()) {
+    const own = upcoming.get(transaction.producerId);
+    if (own === undefined) upcoming.set(transaction.producerId, [transaction]);
+    else own.push(transaction);
+  }
+  const ordered: AbortedTransaction[] = [];
+  for (const bytes of chunks) {
+    for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
+      const own = isTransactional(bytes, at) ? upcoming.get(producerId(bytes, at)) : undefined;
+      if (own === undefined) continue;
+      let reached: AbortedTransaction | undefined;
+      while (own.length > 0 && own[own.length - 1].firstOffset <= lastOffset(bytes, at)) reached = own.pop();
+      // A transaction whose first batch here is its marker has no records here.
+      if (reached !== undefined && !isControl(bytes, at)) ordered.push(reached);
+    }
+  }
+  return ordered;
+}
