@@ -287,6 +287,8 @@ func main() {
 		produceWithOAuth(brokers, os.Args[3], os.Args[4:])
 	case "registry":
 		registry(strings.Split(os.Args[2], ","))
+	case "shapes":
+		readShapes(os.Args[2], os.Args[3:])
 	case "billing":
 		bill(os.Args[2])
 	default:
