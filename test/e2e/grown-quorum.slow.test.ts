@@ -61,18 +61,19 @@ test("a grown quorum keeps its records when the first volume is lost, and then a
       return code === 0 && JSON.parse(stdout).quorum.voters.length === 3;
     });
 
-  for (const id of [1, 2, 3]) await start(id);
+  const log = await start(1);
+  for (const id of [2, 3]) await start(id);
   await untilHealthy();
+  const advice = /KAFKA_INITIAL_CONTROLLERS=(1@[^,]+,2@[^,]+,3@[^"]+)/;
+  await until("node 1 names the initial controllers to set", 60_000, async () => advice.test(log()));
   await through(3, "topic", "create", "orders", "--partitions", "1", "--replication-factor", "3");
   assert.equal((await shell.run(["produce", "orders", "--bootstrap-server", broker(3)], "one\ntwo\n")).code, 0);
 
   await stop(1);
   rmSync(data(1), { recursive: true });
-  const log = await start(1);
+  await start(1);
   await untilHealthy();
   assert.equal(await through(1, "consume", "orders", "--from-beginning"), "one\ntwo\n");
-  const advice = /KAFKA_INITIAL_CONTROLLERS=(1@[^,]+,2@[^,]+,3@[^"]+)/;
-  await until("node 1 names the initial controllers to set", 60_000, async () => advice.test(log()));
 
   // Without that variable and CLUSTER_ID, only the inventory shows that the directory is formatted, and for which cluster.
   await stop(2);

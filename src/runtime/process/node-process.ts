@@ -60,6 +60,7 @@ const loadTiers = (): Promise<TieredStorage> => import("../tiers/open.js");
 
 /** Timeout for a controlled shutdown, in ms. */
 const STOP_LIMIT_MS = 10_000;
+const VOTER_CHECK_MS = 5000;
 /** Maximum time that a slow log reader may delay process exit, in ms. */
 const LOG_DRAIN_TIMEOUT_MS = 500;
 const LOG_DESCRIPTOR = 2;
@@ -239,9 +240,15 @@ export class NodeProcess {
       startMs: Math.round(performance.now()),
       megabytes: Math.round(processDescriptors().open(() => process.memoryUsage.rss()) / 1048576),
     });
-    const advice = outgrownFounderAdvice(this.initialControllers, this.node.raft?.history.voters.voters ?? []);
-    if (advice !== null) this.ports.logger.warn(advice, { component: "process" });
+    if (typeof this.initialControllers === "string") this.watchVoters(null);
     this.onReady();
+  }
+
+  /** Warns as soon as the quorum outgrows the initial controllers, because the next start may have no volume. */
+  private watchVoters(logged: string | null): void {
+    const advice = outgrownFounderAdvice(this.initialControllers, this.node.raft?.history.voters.voters ?? []);
+    if (advice !== null && advice !== logged) this.ports.logger.warn(advice, { component: "process" });
+    this.ports.timers.schedule(VOTER_CHECK_MS, { onTimer: () => this.watchVoters(advice) });
   }
 
   private stop(signal: string): void {
