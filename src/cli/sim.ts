@@ -172,6 +172,7 @@ function runMany(args: Arguments, count: number): number {
     print(`  ${String(summary.counters.get(name)).padStart(9)}  ${name} (in ${summary.seedsMet.get(name)} seeds)`);
   }
   printRecords(summary.records);
+  for (const line of summary.pairs.describe()) print(line);
   if (summary.notCounted.length > 0)
     print(`not counted, because too short, idle or without faults: ${summary.notCounted.slice(0, 40).join(" ")}`);
   if (summary.isTooQuiet) print("more than a quarter of the seeds were not counted");

@@ -1,3 +1,4 @@
+import { MetPairs } from "./feature-pairs.js";
 import { meetsMinimum, runSeed, type SeedResult } from "./run.js";
 import type { WorldParts } from "./world.js";
 
@@ -17,11 +18,11 @@ export class BatchSummary {
   readonly failures: SeedResult[] = [];
   readonly notDeterministic: number[] = [];
   readonly notCounted: number[] = [];
-  private hasRestore = false;
+  readonly pairs: MetPairs = new MetPairs();
 
   add(result: SeedResult & { deterministic: boolean }): void {
     this.seeds++;
-    this.hasRestore ||= result.scenario.restore !== undefined;
+    this.pairs.addRun(result.counters);
     this.simulatedMs += result.simulatedMs;
     this.acknowledged += result.acknowledged;
     this.faults += result.faults;
@@ -43,9 +44,7 @@ export class BatchSummary {
    */
   neverMet(): string[] {
     if (this.seeds < 200) return [];
-    // Each option that forces a feature rules out restores.
-    const isExempt = (name: string): boolean => name === "cluster restored" && !this.hasRestore;
-    return REQUIRED_EVENTS.filter((name) => !this.counters.has(name) && !isExempt(name));
+    return REQUIRED_EVENTS.filter((name) => !this.counters.has(name));
   }
 
   /** Whether too many runs were too short, idle or without faults. Smaller batches may be unlucky. */
@@ -135,6 +134,10 @@ export const REQUIRED_EVENTS: readonly string[] = [
   "operator: unregister a broker",
   "operator: change the voters",
   "operator acted while a partition had no leader",
+  "quorum grew to three voters",
+  "fault: empty-disk",
+  "old copy of its disk",
+  "old copy from when the quorum had one voter",
   "old disk returned",
   "segment uploaded",
   "log directory requested",

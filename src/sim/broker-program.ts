@@ -3,13 +3,16 @@ import type { Uuid } from "../core/base/uuid.js";
 import type { NodeConfig } from "../core/config/node-config.js";
 import { nodeConfigOf } from "../core/config/node-config-from.js";
 import type { Ports } from "../core/ports/index.js";
+import { formatNode } from "../core/server/format.js";
 import { HoldfastNode } from "../core/server/node.js";
 import { runDueChecks } from "../core/server/test-hooks.js";
 import { StorageError } from "../core/storage/storage-error.js";
 import type { SimCluster } from "./cluster.js";
 import { DATA_DIRECTORIES } from "./data-directories.js";
+import type { SimProcess } from "./kernel/process.js";
 import { TlsNetwork } from "./network/tls-network.js";
 import { createSimPorts } from "./ports.js";
+import type { GrowthPlan } from "./scenario.js";
 import type { Program, RunningProgram, SimNode } from "./sim-node.js";
 import type { WorkerObserver, WorkerPlan } from "./sim-worker.js";
 
@@ -23,6 +26,8 @@ export interface BrokerOptions extends Pick<Ports, "observer" | "smallSizes" | "
   readonly properties: Readonly<Record<string, string>>;
   /** Returns the properties in which a node differs from the others. */
   propertiesOf?(node: SimNode): Record<string, string>;
+  /** Makes the quorum dynamic, with node 1 as its first voter. */
+  readonly growth?: GrowthPlan;
   /** Returns the event feed for a broker that is about to start. */
   feedOf(node: SimNode): EventFeed;
   /** Behaviour of the worker threads. By default, they process only large batches. */
@@ -46,13 +51,37 @@ export class BrokerProgram implements Program {
     this.options = options;
   }
 
-  /** Creates only the data directory, because the broker formats it on its first start. */
-  format(node: SimNode): void {
+  /** In a static quorum, this creates only the data directory, because the broker formats it on its first start. */
+  format(node: SimNode, joins = false): void {
     const { simulation } = this.cluster;
     const formatter = simulation.startProcess(node.machine, "format");
     node.disk.portFor(formatter).makeDirectory(DATA_DIRECTORIES[0]);
+    if (this.options.growth !== undefined) this.formatDynamic(node, formatter, node.id === 1 && !joins);
     node.disk.root.sync();
     simulation.killProcess(formatter, false);
+  }
+
+  private formatDynamic(node: SimNode, formatter: SimProcess, isStandalone: boolean): void {
+    const { simulation, network, ring } = this.cluster;
+    const { id, disk, machine } = node;
+    const random = simulation.random.fork();
+    const ports = createSimPorts(simulation, network, disk, formatter, random, ring.loggerFor(machine.name));
+    const voter = { id, directoryId: "", host: machine.address, port: CONTROLLER_PORT };
+    const options = {
+      clusterId: CLUSTER_ID,
+      nodeId: id,
+      directories: this.options.properties["log.dirs"].split(","),
+      metadataDirectory: DATA_DIRECTORIES[0],
+      release: "sim",
+      timestamp: ports.clock.wallMs(),
+      ignoreFormatted: false,
+      initialVoters: isStandalone ? { listenerName: "CONTROLLER", voters: [voter] } : null,
+    };
+    // The faults of the old disk must not fail the formatting of the new one.
+    const { capacityBytes, failOneOf } = disk.behaviour;
+    Object.assign(disk.behaviour, { capacityBytes: Number.MAX_SAFE_INTEGER, failOneOf: 0 });
+    formatNode(options, ports);
+    Object.assign(disk.behaviour, { capacityBytes, failOneOf });
   }
 
   start(node: SimNode): RunningProgram {
@@ -101,14 +130,11 @@ export class BrokerProgram implements Program {
   }
 
   nodeConfig(node: SimNode): NodeConfig {
-    const identity = identityProperties(
-      node,
-      this.cluster.nodes,
-      this.options.properties["inter.broker.listener.name"] === "REPLICATION",
-    );
+    const identity = identityProperties(node, this.options.properties["inter.broker.listener.name"] === "REPLICATION");
     // Only runs that ask for the undo have it, because its notes change the path of every seed.
     return nodeConfigOf({
       ...identity,
+      ...quorumProperties(node, this.cluster.nodes, this.options.growth),
       "holdfast.undo.window.ms": "0",
       ...this.options.properties,
       ...this.options.propertiesOf?.(node),
@@ -117,18 +143,24 @@ export class BrokerProgram implements Program {
   }
 }
 
-/** Returns the properties that set the node's id and the addresses of all nodes. */
-function identityProperties(
-  node: SimNode,
-  nodes: readonly SimNode[],
-  hasReplicationPort: boolean,
-): Record<string, string> {
+function quorumProperties(node: SimNode, nodes: readonly SimNode[], growth?: GrowthPlan): Record<string, string> {
+  const addressOf = ({ machine }: SimNode): string => `${machine.address}:${CONTROLLER_PORT}`;
+  if (growth === undefined)
+    return { "controller.quorum.voters": nodes.map((each) => `${each.id}@${addressOf(each)}`).join(",") };
+  const known = node.id === 1 && growth.isFirstUnaware && !node.knowsAllControllers ? [node] : nodes;
+  return {
+    "controller.quorum.bootstrap.servers": known.map(addressOf).join(","),
+    "controller.quorum.auto.join.enable": String(growth.hasAutoJoin),
+  };
+}
+
+/** Returns the properties that set the node's id and addresses. */
+function identityProperties(node: SimNode, hasReplicationPort: boolean): Record<string, string> {
   const { address } = node.machine;
   const replication = hasReplicationPort ? `,REPLICATION://${address}:${REPLICATION_PORT}` : "";
   return {
     "process.roles": "broker,controller",
     "node.id": String(node.id),
-    "controller.quorum.voters": nodes.map((each) => `${each.id}@${each.machine.address}:${CONTROLLER_PORT}`).join(","),
     listeners: `PLAINTEXT://${address}:${BROKER_PORT}${replication},CONTROLLER://${address}:${CONTROLLER_PORT}`,
     "advertised.listeners": `PLAINTEXT://${address}:${BROKER_PORT}${replication}`,
     "controller.listener.names": "CONTROLLER",

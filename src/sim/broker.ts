@@ -25,6 +25,7 @@ export function productionParts(recorder?: Recorder): WorldParts {
       return new BrokerProgram(world, {
         properties: { ...brokerProperties(world.scenario), ...tiered?.properties },
         propertiesOf: ({ id }) => paceProperties(world.scenario, id),
+        growth: world.scenario.growth,
         tieredStorage: tiered?.store.port,
         observer: observerFor(world),
         smallSizes: smallSizesOf(world.scenario),

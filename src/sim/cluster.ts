@@ -116,12 +116,12 @@ export abstract class SimCluster {
     for (const watcher of watchers ?? []) watcher();
   }
 
-  /** Kills the node's process and wipes its disk. */
-  wipeNode(node: SimNode, reason: string): void {
+  /** Kills the node's process and wipes its disk. `joins` is as in `Program.format`. */
+  wipeNode(node: SimNode, reason: string, joins = false): void {
     this.stopNode(node, reason, false);
     node.disk.wipe();
     this.onWiped(node);
-    this.program.format(node);
+    this.program.format(node, joins);
   }
 
   /** Called when a node's program has exited on its own, after a shutdown or a fatal error. */

@@ -5,16 +5,28 @@ import type { CheckedCluster } from "./checkers/cluster-checker.js";
 import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.js";
 import { DiskDamage } from "./disk/damage.js";
 import type { Directory } from "./disk/directory.js";
+import { mayDamage } from "./promise/fault-model.js";
 import { type Damage, type DamageLimits, damageAtRandom, flipInSegment } from "./random-damage.js";
 import type { Fault } from "./scenario.js";
 import { backupAgeMs } from "./scenario-damage.js";
 import type { SimNode } from "./sim-node.js";
 
+/** Time between the backups of a cluster that has one voter, in µs. */
+const FIRST_BACKUP_US = 100_000;
+
+interface Backup {
+  readonly disks: readonly Directory[];
+  /** Changes whenever the voters do. */
+  readonly voters: number;
+}
+
 /** Damages the disks of a world's nodes, within the fault model: one node at a time. */
 export class DamageInjector {
   private readonly world: CheckedCluster;
-  /** An older version of each node's disk, for each fault that may need one. */
-  private readonly backups = new Map<Fault, readonly Directory[]>();
+  /** An older state of the cluster, for each fault that may need one. */
+  private readonly backups = new Map<Fault, Backup>();
+  /** The last state in which the first controller was the only voter. */
+  private firstBackup: Backup | null = null;
   /** Nodes whose inventory a fault has ever damaged. */
   private readonly lostInventories = new Set<SimNode>();
   /** Nodes that may still have a flipped leader epoch in a partition's log. */
@@ -24,25 +36,31 @@ export class DamageInjector {
     this.world = world;
   }
 
-  /** Schedules the backup that a fault needs. */
+  /** Schedules the backup that a fault needs. No disk returns to the time before a restore. */
   prepare(fault: Fault): void {
-    if (!fault.kind.startsWith("damage-")) return;
     const { world } = this;
-    world.later(Math.max(1000, fault.atMs - backupAgeMs(fault)) * 1000, () => {
-      this.backups.set(
-        fault,
-        world.nodes.map(({ disk }) => disk.root.clone()),
-      );
+    if (fault.kind === "first-copy") world.later(FIRST_BACKUP_US, () => this.backUpWhileAlone());
+    if (!fault.kind.startsWith("damage-") && fault.kind !== "old-copy") return;
+    const earliestMs = (world.scenario.restore?.atMs ?? 0) + 1000;
+    world.later(Math.max(earliestMs, fault.atMs - backupAgeMs(fault)) * 1000, () => {
+      this.backups.set(fault, this.backUp());
     });
   }
 
-  /**
-   * Returns whether the node may lose data. Only one node may be damaged or dead at a time, because an
-   * acknowledged record is only guaranteed to be on a majority of the replicas.
-   */
+  private backUp(): Backup {
+    const { nodes, checker } = this.world;
+    return { disks: nodes.map(({ disk }) => disk.root.clone()), voters: checker.metadata.voters.changeCount };
+  }
+
+  private backUpWhileAlone(): void {
+    if (this.world.checker.metadata.currentVoters.some((voters) => voters.length > 1)) return;
+    this.firstBackup = this.backUp();
+    this.world.later(FIRST_BACKUP_US, () => this.backUpWhileAlone());
+  }
+
+  /** Returns whether the node may lose data. */
   isAllowed(node: SimNode): boolean {
-    if (this.world.scenario.operator?.sparesDisks) return false;
-    return this.world.nodes.every((each) => !each.isDead && (each === node || !each.damaged));
+    return mayDamage(this.world, node);
   }
 
   /** Records that the node may lose any of its data. */
@@ -54,12 +72,28 @@ export class DamageInjector {
 
   /** Damages a random file or folder. Returns whether anything changed. */
   damageFiles(fault: Fault, node: SimNode, random: SeededRandom): boolean {
-    const older = this.backups.get(fault)?.[node.index];
-    if (older === undefined || !this.isAllowed(node)) return false;
+    const backup = this.backups.get(fault);
+    if (backup === undefined || !this.isAllowed(node)) return false;
     const before = new Map(node.disk.filesBelow("/"));
-    const damage = damageAtRandom(node.disk, older, random, this.limitsOf(node), fault.damage);
+    const damage = damageAtRandom(
+      node.disk,
+      backup.disks[node.index],
+      random,
+      this.limitsOf(node, backup),
+      fault.damage,
+    );
     for (const [path] of node.disk.filesBelow("/")) if (node.running && !before.has(path)) node.revivedFiles.add(path);
     return this.record(node, damage);
+  }
+
+  /** Replaces all files of a stopped node with a copy of older ones. */
+  restoreCopy(fault: Fault, node: SimNode): void {
+    const backup = fault.kind === "first-copy" ? this.firstBackup : this.backups.get(fault);
+    if (!backup || !this.isAllowed(node)) return;
+    node.disk.replaceFiles(backup.disks[node.index]);
+    const when = fault.kind === "first-copy" ? "from when the quorum had one voter" : "of its disk";
+    this.record(node, { description: `got an old copy ${when}`, paths: DATA_DIRECTORIES });
+    this.world.count(`old copy ${when}`);
   }
 
   /** Moves a stopped node to a new disk, which is empty or a copy. Returns a function that puts the old disk back. */
@@ -86,11 +120,11 @@ export class DamageInjector {
   }
 
   /** Only the inventory vouches for the leader epochs of a partition's batches, so a node never loses both. */
-  private limitsOf(node: SimNode): DamageLimits {
+  private limitsOf(node: SimNode, backup?: Backup): DamageLimits {
     if (!node.damaged) this.flippedEpochs.delete(node);
     return {
       mayChange: (path) => !(isInventory(path) && this.flippedEpochs.has(node)),
-      mayRollBack: (path) => this.mayRollBack(node, path),
+      mayRollBack: (path) => this.mayRollBack(node, path, backup),
       admitEpochFlip: (path) => {
         if (path.startsWith(METADATA_FOLDER)) return true;
         if (this.lostInventories.has(node)) return false;
@@ -103,10 +137,13 @@ export class DamageInjector {
   /**
    * No design can detect that a voter's whole directory went back to a state that it really had. It
    * could then form a quorum with a voter that lacks the newer metadata. So this rollback, or a
-   * second fault that may add up to it, is only allowed if both other voters have everything.
+   * second fault that may add up to it, is only allowed if both other voters have everything, and if
+   * the voters are still the same.
    */
-  private mayRollBack(node: SimNode, path: string): boolean {
-    return (path !== DATA_DIRECTORIES[0] && !node.damaged) || this.world.checker.otherVotersHaveEverything(node);
+  private mayRollBack(node: SimNode, path: string, backup?: Backup): boolean {
+    const { checker } = this.world;
+    if (path !== DATA_DIRECTORIES[0] && !node.damaged) return true;
+    return backup?.voters === checker.metadata.voters.changeCount && checker.otherVotersHaveEverything(node);
   }
 
   private record(node: SimNode, damage: Damage | null): boolean {

@@ -7,7 +7,8 @@ import type { SimProcess } from "./kernel/process.js";
 import { START_WALL_MS } from "./kernel/simulation.js";
 import { MovedAddresses } from "./network/moved-addresses.js";
 import { cutLinks, keepRequests, narrowPaths, raiseFirewall } from "./network/network-faults.js";
-import type { Fault } from "./scenario.js";
+import { mayDie } from "./promise/fault-model.js";
+import { DAMAGING, type Fault } from "./scenario.js";
 import { grayFaultOf } from "./scenario-gray-disks.js";
 import { describeFault } from "./scenario-text.js";
 import type { SimNode } from "./sim-node.js";
@@ -163,6 +164,8 @@ export class FaultInjector {
 
   private injectFault(fault: Fault, node: SimNode, random: SeededRandom): boolean {
     const { world } = this;
+    // Even with `fsync`, a power loss takes records that the checkers of a restored cluster would expect.
+    if (world.isRestorePending && DAMAGING.has(fault.kind)) return false;
     switch (fault.kind) {
       case "crash":
         return this.crash(node, fault.durationMs, "crashed");
@@ -247,7 +250,11 @@ export class FaultInjector {
         });
         return true;
       case "wipe":
-        return this.wipe(node, fault.durationMs);
+      case "empty-disk":
+        return this.wipe(node, fault.durationMs, fault.kind === "empty-disk");
+      case "old-copy":
+      case "first-copy":
+        return this.whileStopped(fault, node, random, () => this.damage.restoreCopy(fault, node));
       case "interrupted-copy":
         return this.interruptCopy(fault, random);
       case "old-disk-returns":
@@ -259,12 +266,7 @@ export class FaultInjector {
       case "damage-running":
         return this.damage.damageFiles(fault, node, random);
       case "damage-stopped":
-        if (!this.damage.isAllowed(node)) return false;
-        this.stopThen(node, random.chance(0.5), () => {
-          this.damage.damageFiles(fault, node, random);
-          this.restartAfter(node, fault.durationMs);
-        });
-        return true;
+        return this.whileStopped(fault, node, random, () => this.damage.damageFiles(fault, node, random));
       case "damage-in-outage":
         return this.outage(fault, random, () => this.damage.damageFiles(fault, node, random));
       case "outage":
@@ -343,7 +345,7 @@ export class FaultInjector {
     return true;
   }
 
-  private crash(node: SimNode, downMs: number, reason: string): boolean {
+  crash(node: SimNode, downMs: number, reason: string): boolean {
     if (!node.running) return false;
     this.world.stopNode(node, reason, false);
     this.restartAfter(node, downMs);
@@ -507,6 +509,15 @@ export class FaultInjector {
     });
   }
 
+  private whileStopped({ durationMs }: Fault, node: SimNode, random: SeededRandom, damage: () => void): boolean {
+    if (!this.damage.isAllowed(node)) return false;
+    this.stopThen(node, random.chance(0.5), () => {
+      damage();
+      this.restartAfter(node, durationMs);
+    });
+    return true;
+  }
+
   private replaceDiskForAWhile({ a, durationMs }: Fault, node: SimNode, random: SeededRandom): boolean {
     if (!this.damage.isAllowed(node)) return false;
     this.stopThen(node, random.chance(0.5), () => {
@@ -527,17 +538,17 @@ export class FaultInjector {
   /** If a node is damaged, that one dies instead of the target, because together they could be a majority. */
   private killForEver({ a }: Fault, target: SimNode): boolean {
     const node = this.world.nodes.find(({ damaged, isDead }) => damaged && !isDead) ?? target;
-    if (node.isDead) return false;
+    if (node.isDead || !mayDie(this.world, node)) return false;
     node.isDead = true;
     this.world.stopNode(node, "is dead for ever", a % 2 === 0);
     return true;
   }
 
-  private wipe(node: SimNode, downMs: number): boolean {
+  private wipe(node: SimNode, downMs: number, joins = false): boolean {
     const { world } = this;
     if (!this.damage.isAllowed(node)) return false;
     this.damage.mark(node);
-    world.wipeNode(node, "lost its directory");
+    world.wipeNode(node, "lost its directory", joins);
     this.restartAfter(node, downMs);
     return true;
   }

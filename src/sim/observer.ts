@@ -33,6 +33,7 @@ export function observerFor(world: { readonly checker: ClusterChecker }): Requir
     },
     onLoadSnapshot: () => world.checker.onSnapshotLoaded(),
     onRaftRequest(request: RaftRequest) {
+      if (request.api === Apis.BeginQuorumEpoch) world.checker.onCalledByLeader();
       if (request.api === Apis.Vote) watchVote(world.checker, request as RaftRequest<typeof Apis.Vote>);
     },
   };

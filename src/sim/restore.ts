@@ -50,7 +50,10 @@ export class Restorer {
   restore(): void {
     const { world, floors, snapshot } = this;
     const newest = world.checker.committed;
-    if (snapshot === null || newest === null) return;
+    if (snapshot === null || newest === null) {
+      world.workload.startOthers();
+      return;
+    }
     world.note("RESTORE: all nodes return to the snapshot");
     floors.raiseTo(newest);
     for (const node of world.nodes) world.stopNode(node, "restored", false);

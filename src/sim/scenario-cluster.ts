@@ -5,6 +5,16 @@ import { START_WALL_MS } from "./kernel/simulation.js";
 import { type Limits, USUAL_LIMITS } from "./limits.js";
 import { replicationOf, type Scenario } from "./scenario.js";
 
+/** The changes that operators have requested, which may take effect at any moment. */
+interface RequestedChanges {
+  /** The last change of each voter, if it has had no final response. */
+  readonly voterChanges: Map<number, "add" | "remove">;
+  /** The partitions whose last reassignment may give them fewer replicas than their replication factor. */
+  readonly shrunkPartitions: Set<string>;
+  /** Whether the cluster's default `min.insync.replicas` may ever have been lowered to 1. */
+  hasMinimumOfOne: boolean;
+}
+
 /** The cluster of a scenario. Checkers depend on this class, and `World` adds clients and faults. */
 export abstract class ScenarioCluster extends SimCluster {
   readonly scenario: Scenario;
@@ -18,6 +28,11 @@ export abstract class ScenarioCluster extends SimCluster {
   readonly traffic: ClientTraffic;
   /** Whether every acknowledged record must be on disk, so that a power loss is no damage. */
   isDurable: boolean;
+  readonly requested: RequestedChanges = {
+    voterChanges: new Map(),
+    shrunkPartitions: new Set(),
+    hasMinimumOfOne: false,
+  };
 
   constructor(scenario: Scenario, verbose: boolean) {
     super({ ...scenario, clientCount: 2 }, verbose);
@@ -37,6 +52,16 @@ export abstract class ScenarioCluster extends SimCluster {
 
   get replicationFactor(): number {
     return replicationOf(this.scenario).replicationFactor;
+  }
+
+  get isRestorePending(): boolean {
+    return this.simulation.nowUs < (this.scenario.restore?.atMs ?? 0) * 1000;
+  }
+
+  /** Runs a client's step `ms` after that client's start. A client that has waited for a restore skips that time. */
+  onClientTime(ms: number, body: () => void): void {
+    const delayMs = ms - (this.scenario.restore?.atMs ?? 0);
+    if (delayMs >= 0) this.later(delayMs * 1000, body);
   }
 
   count(name: string, times = 1): void {

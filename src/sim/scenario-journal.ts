@@ -20,8 +20,7 @@ export function withJournalFaults(scenario: Scenario): Scenario {
   const { seed, chaosFromMs, chaosToMs, nodeCount } = scenario;
   const random = new SeededRandom(seed + 27_000_007).fork();
   const drawn = Array.from({ length: random.between(1, 3) }, (): Fault => {
-    // A partition on three brokers has fewer replicas between its reassignments.
-    const isDamaged = random.chance(0.5) && !scenario.hasMoves;
+    const isDamaged = random.chance(0.5);
     return {
       atMs: random.between(chaosFromMs + 2000, chaosToMs - 4000),
       kind: isDamaged ? "damage-after-power-loss" : "power-loss-in-replay",

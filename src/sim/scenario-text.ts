@@ -67,6 +67,7 @@ export function describeScenario(scenario: Scenario): string[] {
     ...(scenario.hasLogins ? ["nodes log in to the controllers"] : []),
     ...(scenario.hasTls ? ["nodes use TLS among themselves"] : []),
     ...(scenario.operator === undefined ? [] : [`operator: ${JSON.stringify(scenario.operator)}`]),
+    ...(scenario.growth === undefined ? [] : [`the quorum grows from node 1: ${JSON.stringify(scenario.growth)}`]),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),
     ...(scenario.transactions === null ? [] : [describeTransactions(scenario.transactions)]),
     ...(scenario.restore === undefined ? [] : [describeRestore(scenario.restore)]),

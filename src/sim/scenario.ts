@@ -85,6 +85,8 @@ export interface Scenario {
   readonly hasTls?: boolean;
   /** Undefined if no operator acts during the faults. Only `withOperator` sets it. */
   readonly operator?: OperatorPlan;
+  /** Undefined if all nodes are voters from the start. Only `withGrowth` sets it. */
+  readonly growth?: GrowthPlan;
   /** Times at which a snapshot is taken and restored; undefined if there is no restore. */
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */
@@ -112,8 +114,17 @@ export type OperatorAction =
 
 export interface OperatorPlan {
   readonly actions: readonly OperatorAction[];
-  /** Whether faults that destroy data are skipped. */
-  readonly sparesDisks: boolean;
+  /** Whether faults that destroy data are skipped, even if the promise covers them. No seed sets it. */
+  readonly sparesDisks?: boolean;
+}
+
+/** A dynamic quorum whose first voter is node 1, formatted with `--standalone`. */
+export interface GrowthPlan {
+  /** Time from which an operator adds the other nodes, unless they join by themselves. */
+  readonly atMs: number;
+  readonly hasAutoJoin: boolean;
+  /** Whether the bootstrap servers of node 1 still name only itself. */
+  readonly isFirstUnaware: boolean;
 }
 
 export interface CompactionPlan {
@@ -224,6 +235,9 @@ export type FaultKind =
   | "full-disk"
   | "disk-errors"
   | "wipe"
+  | "empty-disk"
+  | "old-copy"
+  | "first-copy"
   | "interrupted-copy"
   | "old-disk-returns"
   | "death"
@@ -339,12 +353,9 @@ export function withDrawnGroups(scenario: Scenario): Scenario {
   return { ...scenario, ...(shareGroup && { shareGroup }), ...(streamsGroup && { streamsGroup }) };
 }
 
-/**
- * Returns the scenario with reassignments and throttles added. Removes faults that lose data,
- * because a partition on three brokers has fewer replicas between its moves.
- */
+/** Returns the scenario with reassignments and throttles added. */
 export function withMoves(scenario: Scenario): Scenario {
-  return { ...scenario, faults: scenario.faults.filter(({ kind }) => !DAMAGING.has(kind)), hasMoves: true };
+  return { ...scenario, hasMoves: true };
 }
 
 /** Returns the scenario of a seed for callers that add faults of their own. */
@@ -581,6 +592,9 @@ function drawLeaderSuccessions(seed: number, fromMs: number, toMs: number): Faul
 /** The faults that can destroy data. */
 export const DAMAGING: ReadonlySet<FaultKind> = new Set([
   "wipe",
+  "empty-disk",
+  "old-copy",
+  "first-copy",
   "interrupted-copy",
   "rot",
   "damage-running",
@@ -594,14 +608,12 @@ export const DAMAGING: ReadonlySet<FaultKind> = new Set([
 ]);
 
 /**
- * Returns the scenario with a restore added. Removes faults that lose data, because the new
- * checkers would not know of earlier losses. Removes groups and transactions, because their
- * checkers cannot be reset to an earlier state.
+ * Returns the scenario with a restore added. Removes groups and transactions, because their
+ * checkers cannot be reset to an earlier state, and a late restore leaves no time to start them afterwards.
  */
 export function withRestore(scenario: Scenario, takenAtMs: number, atMs: number): Scenario {
   return {
     ...scenario,
-    faults: scenario.faults.filter(({ kind }) => !DAMAGING.has(kind)),
     groups: [],
     shareGroup: undefined,
     streamsGroup: undefined,

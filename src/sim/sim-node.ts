@@ -8,9 +8,10 @@ import type { SimProcess } from "./kernel/process.js";
  */
 export interface Program {
   /**
-   * Prepares an empty disk, like `holdfast format`. Called before the first start and after a wipe.
+   * Prepares an empty disk, like `holdfast format`. Called before the first start and after a wipe. With `joins`, even
+   * the first controller of a dynamic quorum gets no initial voters.
    */
-  format(node: SimNode): void;
+  format(node: SimNode, joins?: boolean): void;
   /** Starts the program. Called within a turn of `node.process`. */
   start(node: SimNode): RunningProgram;
 }
@@ -59,6 +60,10 @@ export class SimNode {
   hasLostPower = false;
   /** Properties in which this node differs from the others, from its next start on. */
   ownProperties: Readonly<Record<string, string>> = {};
+  /** Whether a leader of the quorum has announced itself to the node's current process. */
+  wasCalledByLeader = false;
+  /** Whether an operator has added the other controllers to the node's bootstrap servers. */
+  knowsAllControllers = false;
   /** Whether the node stays down for ever. */
   isDead = false;
   starts = 0;

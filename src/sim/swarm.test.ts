@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { EXCLUDED_PAIRS, MetPairs } from "./feature-pairs.js";
 import { scenarioFromSeed } from "./swarm.js";
 
 test("seeds cover both time skips and cluster restores", () => {
   const kinds = new Set<string>();
-  for (let seed = 1; seed <= 100; seed++) {
+  for (let seed = 1; seed <= 1000; seed++) {
     const { faults, restore } = scenarioFromSeed(seed);
     kinds.add(`${faults.some(({ kind }) => kind === "skip-time")} ${restore !== undefined}`);
   }
-  assert.deepEqual([...kinds].sort(), ["false false", "false true", "true false"]);
+  assert.deepEqual([...kinds].sort(), ["false false", "false true", "true false", "true true"]);
 });
 
 test("seeds combine each pair of features, on one to five nodes", () => {
@@ -38,6 +39,26 @@ test("seeds combine each pair of features, on one to five nodes", () => {
     );
     assert.equal(new Set(scenarios.filter((each) => each[one]).map(({ nodeCount }) => nodeCount)).size, 5, one);
   }
+});
+
+test("each pair of features and faults is drawn, unless it is excluded with a reason", () => {
+  const pairs = new MetPairs();
+  for (let seed = 1; seed <= 5000; seed++) pairs.addDraw(scenarioFromSeed(seed));
+  assert.deepEqual(
+    pairs.missing(),
+    EXCLUDED_PAIRS.map(({ pair }) => pair),
+  );
+});
+
+test("a batch reports a pair unless both of its features have happened in one run", () => {
+  const pairs = new MetPairs();
+  const run = (...events: string[]) => pairs.addRun(new Map(events.map((event) => [event, 1])));
+  const isReported = () => pairs.describe().some((line) => /^ {2}tiers \+ .*a dead node/.test(line));
+  run("segment uploaded", "faults skipped");
+  run("fault: death");
+  assert.ok(isReported());
+  run("segment uploaded", "fault: death");
+  assert.ok(!isReported());
 });
 
 test("an option gives every seed its feature", () => {

@@ -1,6 +1,7 @@
 import { SeededRandom } from "../core/base/random.js";
 import { ELECTED_MS } from "./faults.js";
 import { drawLimits } from "./limits.js";
+import { withGrowth } from "./operator/growth-plan.js";
 import { withOperator } from "./operator/plan.js";
 import {
   DAMAGING,
@@ -43,12 +44,12 @@ interface Feature {
 }
 
 const hasNoRestore = ({ restore }: Scenario): boolean => restore === undefined;
-const hasPlainTime = (scenario: Scenario): boolean =>
-  hasNoRestore(scenario) && scenario.faults.every(({ kind }) => kind !== "skip-time");
-const canLoseANode = (scenario: Scenario): boolean =>
-  hasPlainTime(scenario) && scenario.nodeCount >= 3 && !scenario.hasMoves;
+const canLoseANode = (scenario: Scenario): boolean => hasNoRestore(scenario) && scenario.nodeCount >= 3;
 
-/** What a seed can add to its topics, groups, transactions and basic faults, in this order. */
+/**
+ * What a seed can add to its topics, groups, transactions and basic faults, in this order. A restore that is drawn
+ * before these may come at the end of the faults, so it leaves no time for the features that must wait for it.
+ */
 const FEATURES: readonly Feature[] = [
   { share: 0.5, add: withFewerKindsOfFaults },
   { share: 0.3, add: withOtherNodeCount },
@@ -56,12 +57,12 @@ const FEATURES: readonly Feature[] = [
   { share: 0.5, add: withExtremeConfigs, fits: ({ hasServeDefaults }) => !hasServeDefaults },
   { share: 1, add: withCompaction, fits: ({ hasServeDefaults }) => hasServeDefaults === true },
   { share: 0.5, add: withCompaction, fits: ({ hasServeDefaults }) => !hasServeDefaults },
-  { share: 0.3, add: withGrayDisks, fits: hasPlainTime },
-  { share: 0.1, add: withMoves, fits: (scenario) => hasNoRestore(scenario) && scenario.nodeCount >= 3 },
+  { share: 0.3, add: withGrayDisks, fits: hasNoRestore },
+  { share: 0.15, add: withRoomyMoves, fits: canLoseANode },
   {
     share: 0.4,
     add: withJournalFaults,
-    fits: (scenario) => hasPlainTime(scenario) && scenario.ackAfter === "fsync",
+    fits: (scenario) => hasNoRestore(scenario) && scenario.ackAfter === "fsync",
     option: "hasJournalFaults",
   },
   { share: 0.45, add: withRetention, fits: canLoseANode },
@@ -73,7 +74,7 @@ const FEATURES: readonly Feature[] = [
   { share: 0.35, add: (scenario) => ({ ...scenario, hasAdminTools: true }), fits: hasNoRestore },
   { share: 0.2, add: (scenario) => ({ ...scenario, hasLogins: true }) },
   { share: 0.3, add: (scenario) => ({ ...scenario, hasTls: true }) },
-  { share: 0.4, add: withOperator, fits: (scenario) => hasNoRestore(scenario) && scenario.nodeCount >= 3 },
+  { share: 0.4, add: withOperator, fits: canLoseANode },
   { share: 0.35, add: withFaults("firewall", 4), fits: ({ nodeCount }) => nodeCount > 1 },
   { share: 0.2, add: withFaults("throw", 8) },
   { share: 0.2, add: withFaults("narrow-path", 4), fits: ({ nodeCount }) => nodeCount > 1 },
@@ -82,6 +83,8 @@ const FEATURES: readonly Feature[] = [
   { share: 0.12, add: withLongOutage },
   { share: 0.25, add: withFaults("moved-address", 4), fits: ({ nodeCount }) => nodeCount > 1 },
   { share: 0.5, add: withInterruptedCopy, fits: (scenario) => canLoseANode(scenario) && forgetsUnevenly(scenario) },
+  { share: 0.25, add: withGrowth, fits: canLoseANode },
+  { share: 0.1, add: withEarlyRestore, fits: (scenario) => hasNoRestore(scenario) && scenario.growth === undefined },
 ];
 
 /** Returns the scenario of a seed, which has its own subset of all features and faults. */
@@ -138,6 +141,17 @@ function survivable(fault: Fault, { nodeCount, ackAfter }: Scenario): Fault {
   return nodeCount < (needsThree ? 3 : needsTwo ? 2 : 1)
     ? { ...fault, kind: isDurable ? "power-loss" : "crash" }
     : fault;
+}
+
+/** Without a spare broker, a partition can only move by shrinking and growing again. */
+function withRoomyMoves(scenario: Scenario, random: SeededRandom): Scenario {
+  return withMoves({ ...scenario, nodeCount: Math.max(scenario.nodeCount, random.pick([3, 4, 4])) });
+}
+
+/** Restores the cluster soon after the faults begin. Groups, transactions, tiers and administrators start afterwards. */
+function withEarlyRestore(scenario: Scenario, random: SeededRandom): Scenario {
+  const takenAtMs = scenario.chaosFromMs + random.between(-1000, 2000);
+  return { ...scenario, restore: { takenAtMs, atMs: takenAtMs + random.between(500, 3000) } };
 }
 
 function withServeDefaults(scenario: Scenario): Scenario {

@@ -7,6 +7,7 @@ import type { SimEvent } from "./kernel/event-queue.js";
 import type { SimProcess } from "./kernel/process.js";
 import type { SimulationObserver } from "./kernel/simulation.js";
 import { USUAL_LIMITS } from "./limits.js";
+import { watchFirstVoter } from "./promise/first-voter.js";
 import type { Recorder } from "./recorder.js";
 import { Restorer } from "./restore.js";
 import type { Scenario } from "./scenario.js";
@@ -119,6 +120,8 @@ export class World extends ScenarioCluster implements SimulationObserver {
 
   protected override onStarting(node: SimNode): void {
     this.checker.onStarting(node);
+    node.wasCalledByLeader = false;
+    watchFirstVoter(this, node, () => this.faults.crash(node, 0, "heard from no other controller"));
   }
 
   protected override onStarted(node: SimNode): void {

@@ -40,6 +40,7 @@ const LOSSES: Record<string, Focus> = {
 function fitsAnyFocus(scenario: Scenario): boolean {
   const features = [
     "operator",
+    "growth",
     "tiers",
     "hasUndo",
     "hasMoves",

@@ -13,6 +13,7 @@ const LIKELY_SEEDS: Record<string, number> = {
   "isr-expansion-before-epoch-start": 3,
   "high-watermark-ignores-pending-isr": 3,
   "peer-not-identified": 2,
+  "own-voters-trusted": 5,
   "memory-given-back-early": 3,
   "late-end-not-fenced": 5,
   "markers-before-decision": 4,

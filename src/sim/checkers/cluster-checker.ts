@@ -275,6 +275,11 @@ export class ClusterChecker {
     this.currentState()?.damage.onHole(log, detail);
   }
 
+  onCalledByLeader(): void {
+    const state = this.currentState();
+    if (state !== null) state.node.wasCalledByLeader = true;
+  }
+
   /** Called when the current node grants its vote in a response. */
   onVoteGranted(epoch: number, candidate: number): void {
     const state = this.currentState();
@@ -351,8 +356,9 @@ export class ClusterChecker {
 
   private onCommitted(image: MetadataImage): void {
     this.retention.onCommitted(image);
-    if (this.world.scenario.operator === undefined) return;
-    if (!acksAfterSync(image)) this.world.isDurable = false;
+    const { operator, hasMoves } = this.world.scenario;
+    if (operator === undefined && !hasMoves) return;
+    if (operator !== undefined && !acksAfterSync(image)) this.world.isDurable = false;
     for (const name of image.topics.byName.keys())
       if (image.configs.of(ConfigResource.topic, name).get("min.insync.replicas") === "1") this.weakTopics.add(name);
     for (const node of this.world.nodes) if (node.damaged) this.onDamaged(node);
@@ -362,6 +368,7 @@ export class ClusterChecker {
   private checkRecovery(state: NodeState): void {
     if (!hasRecovered(state, this.committed as MetadataImage, this.metadata.log)) return;
     const { node } = state;
+    if (this.metadata.hasOutdatedEntry(node.id)) return;
     node.damaged = false;
     state.lostPower = false;
     state.damage.onRecovered();

@@ -1,4 +1,5 @@
 import type { MetadataImage } from "../../core/metadata/image.js";
+import type { VoterSet } from "../../core/raft/voters/voter-set.js";
 import { METADATA_FOLDER } from "../data-directories.js";
 import type { Inode } from "../disk/inode.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
@@ -34,13 +35,38 @@ export class MetadataChecker {
 
   constructor(world: ScenarioCluster) {
     this.world = world;
-    this.voters = new VoterSets(world.nodes.map(({ id }) => id));
+    this.voters = new VoterSets(world.scenario.growth === undefined ? world.nodes.map(({ id }) => id) : [1]);
     this.lastStates = world.nodes.map(() => ({ epoch: 0, isLeader: false, highWatermark: 0, leaderId: null }));
     this.storedVotes = world.nodes.map(() => ({ epoch: 0, votedId: -1 }));
     this.endsBeforeDamage = world.nodes.map(() => -1);
     this.lastRenameCounts = world.nodes.map(() => 0);
     this.lastQuorumStateFiles = world.nodes.map(() => null);
     this.probes = world.nodes.map(() => null);
+  }
+
+  /** The committed voters, and those of each later change that may yet be committed. */
+  get currentVoters(): (readonly number[])[] {
+    return this.voterSets.map((set) => set?.ids ?? this.voters.initial);
+  }
+
+  private get voterSets(): (VoterSet | null)[] {
+    return this.voters.inEffect(this.log.truth, this.log.trueHighWatermark);
+  }
+
+  /** Returns the id of a running node's metadata directory; otherwise null. */
+  directoryOf(id: number): string | null {
+    return this.probes[id - 1]?.quorum.local.directoryId ?? null;
+  }
+
+  /** Returns the directory with which the committed voters of a dynamic quorum list a node; otherwise null. */
+  listedDirectoryOf(id: number): string | null {
+    return this.voterSets[0]?.find(id)?.directoryId ?? null;
+  }
+
+  /** Returns whether the node may count as a voter with a disk that it no longer has. */
+  hasOutdatedEntry(id: number): boolean {
+    const own = this.directoryOf(id);
+    return this.voterSets.some((set) => (set?.find(id)?.directoryId ?? own) !== own);
   }
 
   inspect(node: SimNode, raft: RaftProbe): void {
@@ -145,7 +171,9 @@ export class MetadataChecker {
         `quorum leader ${node.id} of epoch ${raft.epoch} committed ${to}, which only the nodes [${holders}] have fsynced`,
       );
     }
+    const wasSmall = this.world.scenario.growth !== undefined && this.currentVoters[0].length < 3;
     this.log.commit(shadow, to);
+    if (wasSmall && this.currentVoters[0].length >= 3) this.world.count("quorum grew to three voters");
   }
 
   /** Runs a check on the metadata log and attributes any violation to invariant 26. */

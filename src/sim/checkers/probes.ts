@@ -65,6 +65,7 @@ export interface RaftProbe {
   readonly highWatermark: number;
   /** Metadata log; null until it is open. */
   readonly log: LogProbe | null;
+  readonly quorum: { readonly local: { readonly directoryId: string }; readonly voters: { readonly size: number } };
   /** The state is "whole" unless the voter has lost records or votes. */
   readonly standing: {
     readonly state: string;

@@ -1,22 +1,27 @@
 import { readInt32 } from "../../core/base/bytes.js";
 import type { Ports } from "../../core/ports/index.js";
 import { ControlRecordReader } from "../../core/raft/control-records.js";
+import type { VoterSet } from "../../core/raft/voters/voter-set.js";
 import { SIM_CODECS } from "../ports.js";
 import type { ShadowLog } from "./shadow-log.js";
 
 /** The voters at each place of the metadata log, from the records that leaders have appended. */
 export class VoterSets {
-  private readonly initial: readonly number[];
-  private readonly changes: { offset: number; epoch: number; ids: readonly number[] }[] = [];
+  readonly initial: readonly number[];
+  private readonly changes: { offset: number; epoch: number; voters: VoterSet }[] = [];
   private readonly reader = new ControlRecordReader(SIM_CODECS as Ports);
 
   constructor(initial: readonly number[]) {
     this.initial = initial;
   }
 
+  get changeCount(): number {
+    return this.changes.length;
+  }
+
   onAppended(batches: Uint8Array): void {
     this.reader.read(batches, {
-      addVoters: (offset, { ids }) => this.changes.push({ offset, epoch: readInt32(batches, 12), ids }),
+      addVoters: (offset, voters) => this.changes.push({ offset, epoch: readInt32(batches, 12), voters }),
       addKraftVersion: () => {},
     });
   }
@@ -26,7 +31,15 @@ export class VoterSets {
     const own = this.changes.filter(
       ({ offset, epoch }) => (committed.find(offset) ?? leader.find(offset))?.epoch === epoch,
     );
-    const last = own.findLast(({ offset }) => offset < end)?.ids ?? this.initial;
-    return [last, ...own.filter(({ offset }) => offset >= end).map(({ ids }) => ids)];
+    const last = own.findLast(({ offset }) => offset < end)?.voters.ids ?? this.initial;
+    return [last, ...own.filter(({ offset }) => offset >= end).map(({ voters }) => voters.ids)];
+  }
+
+  /** Returns the last set that is committed, and the later ones that may yet be. Null stands for the initial voters. */
+  inEffect(committed: ShadowLog, end: number): (VoterSet | null)[] {
+    const last = this.changes.findLast(({ offset, epoch }) => offset < end && committed.find(offset)?.epoch === epoch);
+    const lastEpoch = committed.find(end - 1)?.epoch ?? 0;
+    const open = this.changes.filter(({ offset, epoch }) => offset >= end && epoch >= lastEpoch);
+    return [last?.voters ?? null, ...open.map(({ voters }) => voters)];
   }
 }

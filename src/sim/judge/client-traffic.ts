@@ -63,6 +63,12 @@ export class ClientTraffic {
         for (const index of partitions) judge.onUncleanElection(`${topic}-${index}`);
       return null;
     });
+    this.watch(Apis.AlterPartitionReassignments, ({ topics = [] }) => {
+      for (const { name, partitions = [] } of topics)
+        for (const { partitionIndex, replicas } of partitions)
+          if (replicas) judge.onReassigning(`${name}-${partitionIndex}`, replicas);
+      return null;
+    });
     this.watch(Apis.Metadata, () => ({ topics }) => {
       for (const { name, topicId, partitions } of topics) {
         this.topicNames.set(topicId, name ?? "");

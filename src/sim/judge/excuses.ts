@@ -40,7 +40,8 @@ export interface RequestedConfig {
 
 export interface SeenTopic {
   readonly name: string;
-  readonly replicationFactor: number;
+  /** The lowest number of replicas that a client has requested for any of its partitions. */
+  replicationFactor: number;
   readonly configs: RequestedConfig[];
   readonly partitions: SeenPartition[];
   /** Number of DeleteTopics requests that were not denied. */

@@ -89,6 +89,22 @@ test("a damaged disk excuses only its own partitions with fewer than three repli
   assert.throws(() => lose([1, 2, 3]), /is missing/);
 });
 
+test("a reassignment to two replicas exposes only later records to a damaged disk, and one to three exposes none", () => {
+  const move = (replicas: number[]) => {
+    const { world, judge, write } = setUp();
+    const earlier = write();
+    judge.onReassigning("t-0", replicas);
+    write();
+    world.damagedId = 4;
+    return { judge, earlier };
+  };
+  const shrunk = move([1, 4]);
+  assert.throws(() => shrunk.judge.onReadInFull("t", []), /v0 is missing/);
+  shrunk.judge.onReadInFull("t", [shrunk.earlier]);
+  const moved = move([1, 2, 4]);
+  assert.throws(() => moved.judge.onReadInFull("t", [moved.earlier]), /v1 is missing/);
+});
+
 test("an undo must bring back what was deleted by request", () => {
   const { judge, write } = setUp();
   const [, second] = [write(), write()];

@@ -133,6 +133,13 @@ export class Judge {
     for (const id of replicas) this.partitions.get(partition)?.replicas.add(id);
   }
 
+  /** The judge may never see these replicas in a response, although their disks have had records. */
+  onReassigning(partition: string, replicas: readonly number[]): void {
+    const topic = this.partitions.get(partition)?.topic;
+    if (topic !== undefined) topic.replicationFactor = Math.min(topic.replicationFactor, replicas.length);
+    this.onReplicas(partition, replicas);
+  }
+
   /** Called for each attempt to send a record. */
   onSending(sent: Pick<SentRecord, "send" | "transaction" | "key" | "isTombstone" | "timestamp" | "bytes">): void {
     if (this.records.has(sent.send.value)) return;

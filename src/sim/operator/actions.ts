@@ -1,22 +1,13 @@
-import type { SeededRandom } from "../../core/base/random.js";
 import type { Task } from "../../core/base/tasks.js";
 import { ConfigResource, type PartitionImage } from "../../core/metadata/image.js";
 import { isReassigning } from "../../core/metadata/partition.js";
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { CLUSTER_ID, CONTROLLER_PORT } from "../broker-program.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
+import { Apis } from "../../core/protocol/apis.js";
+import { mayLowerMinimum } from "../promise/fault-model.js";
 import type { OperatorAction, TopicPlan } from "../scenario.js";
-import type { TaskClient } from "../workload/task-client.js";
+import { call, isAccepted, type Operator, TIMEOUT_MS } from "./requests.js";
+import { changeVoters } from "./voters.js";
 
 export const MIN_ISR = "min.insync.replicas";
-const TIMEOUT_MS = 1500;
-
-export interface Operator {
-  readonly world: CheckedCluster;
-  readonly admin: TaskClient;
-  readonly random: SeededRandom;
-}
 
 /** The partition that an action is about. */
 export interface Subject {
@@ -31,9 +22,10 @@ export const ACTIONS: Record<OperatorAction, (operator: Operator, subject: Subje
 
   "set the default minimum ISR"(operator) {
     const { world, random } = operator;
-    // The workloads on internal topics do not expect a loss, which one bad disk can cause with a minimum of 1.
-    const lowest = world.scenario.operator?.sparesDisks ? 1 : 2;
-    return setConfig(operator, "", MIN_ISR, random.between(lowest, world.replicationFactor));
+    // No disk is damaged after this, so it is rare.
+    const isOne = random.chance(0.15) && mayLowerMinimum(world);
+    world.requested.hasMinimumOfOne ||= isOne;
+    return setConfig(operator, "", MIN_ISR, isOne ? 1 : random.between(2, world.replicationFactor));
   },
 
   "set ack.after"(operator) {
@@ -50,8 +42,6 @@ export const ACTIONS: Record<OperatorAction, (operator: Operator, subject: Subje
 
   *reassign(operator, { topic, partition }) {
     const { world, random } = operator;
-    // The judge may not see a replica that comes and goes, whose bad disk would be an excuse.
-    if (topic.replicationFactor < 3) return false;
     const chosen = random.shuffle(world.nodes.map(({ id }) => id)).slice(0, topic.replicationFactor);
     const replicas = isReassigning(partition) && random.chance(0.5) ? null : chosen;
     const topics = [{ name: topic.name, partitions: [{ partitionIndex: partition.index, replicas }] }];
@@ -73,41 +63,4 @@ export function* setConfig(operator: Operator, topic: string, name: string, valu
   const resourceType = topic === "" ? ConfigResource.broker : ConfigResource.topic;
   const resources = [{ resourceType, resourceName: topic, configs: [{ name, value: String(value) }] }];
   return isAccepted((yield* call(operator, Apis.IncrementalAlterConfigs, 1, { resources }))?.responses[0]);
-}
-
-/** This needs all voters. */
-export function* makeQuorumDynamic(operator: Operator): Task {
-  if (operator.world.checker.committed?.features.kraftVersion !== 0) return;
-  const featureUpdates = [{ feature: "kraft.version", maxVersionLevel: 1, upgradeType: 1 }];
-  yield* call(operator, Apis.UpdateFeatures, 2, { featureUpdates });
-}
-
-/** Adds an observer to the voters, or removes a voter. */
-function* changeVoters(operator: Operator): Task<boolean> {
-  const { world, random } = operator;
-  const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }];
-  const quorum = (yield* call(operator, Apis.DescribeQuorum, 2, { topics }))?.topics[0]?.partitions[0];
-  if (quorum?.errorCode !== ErrorCode.NONE) return false;
-  const adds = quorum.observers.length > 0 && random.chance(0.7);
-  const { replicaId, replicaDirectoryId } = random.pick(adds ? quorum.observers : quorum.currentVoters);
-  const voter = { clusterId: CLUSTER_ID, voterId: replicaId, voterDirectoryId: replicaDirectoryId };
-  if (!adds) return isAccepted(yield* call(operator, Apis.RemoveRaftVoter, 0, voter));
-  const listeners = [{ name: "CONTROLLER", host: world.nodes[replicaId - 1].machine.address, port: CONTROLLER_PORT }];
-  return isAccepted(yield* call(operator, Apis.AddRaftVoter, 0, { ...voter, listeners, timeoutMs: TIMEOUT_MS }));
-}
-
-/** Sends a request to a running node. */
-function call<A extends Api>(
-  { world, admin, random }: Operator,
-  api: A,
-  version: number,
-  body: RequestOf<A>,
-): Task<ResponseOf<A> | null> {
-  const id = random.shuffle([...world.nodes]).find(({ running }) => running)?.id ?? -1;
-  world.note(`OPERATOR to node ${id}: ${api.name} ${JSON.stringify(body)}`);
-  return admin.call(admin.client.link(id), api, version, body, TIMEOUT_MS);
-}
-
-function isAccepted(result: { readonly errorCode: number } | null | undefined): boolean {
-  return result?.errorCode === ErrorCode.NONE;
 }

@@ -2,9 +2,9 @@ import { type Task, TaskRunner } from "../../core/base/tasks.js";
 import { ConfigResource } from "../../core/metadata/image.js";
 import { acksAfterSync, type CheckedCluster } from "../checkers/cluster-checker.js";
 import { type OperatorPlan, replicationOf } from "../scenario.js";
-import { clientFor } from "../workload/client.js";
-import { TaskClient } from "../workload/task-client.js";
-import { ACTIONS, MIN_ISR, makeQuorumDynamic, type Operator, type Subject, setConfig } from "./actions.js";
+import { ACTIONS, MIN_ISR, type Subject, setConfig } from "./actions.js";
+import { newOperator, type Operator } from "./requests.js";
+import { makeQuorumDynamic } from "./voters.js";
 
 const PAUSE_MS = 250;
 /** Time after a change to `fsync` by which earlier fetches have been answered, and their records written back, in ms. */
@@ -12,11 +12,8 @@ const WRITE_BACK_MS = 2000;
 
 /** Starts an operator who changes the cluster now and then, and often while a partition has no leader. */
 export function startOperator(world: CheckedCluster, plan: OperatorPlan): void {
-  const { simulation } = world;
-  const process = simulation.startProcess(world.clientMachines[0], "operator");
-  const admin = new TaskClient(clientFor(world, process, "operator", []));
-  const operator = { world, admin, random: simulation.random.fork() };
-  simulation.runAs(process, () => new TaskRunner(null).run(operate(operator, plan), () => {}));
+  const { operator, process } = newOperator(world, "operator");
+  world.simulation.runAs(process, () => new TaskRunner(null).run(operate(operator, plan), () => {}));
 }
 
 function* operate(operator: Operator, { actions }: OperatorPlan): Task {

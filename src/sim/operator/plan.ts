@@ -1,22 +1,19 @@
 import type { SeededRandom } from "../../core/base/random.js";
 import type { Fault, OperatorAction, Scenario } from "../scenario.js";
 
+const ALL_ACTIONS: readonly OperatorAction[] = [
+  "set the minimum ISR of a topic",
+  "set the default minimum ISR",
+  "set ack.after",
+  "elect",
+  "reassign",
+  "unregister a broker",
+  "change the voters",
+];
+
 /** Returns the scenario with an operator, and with outages during which a partition has no leader. */
 export function withOperator(scenario: Scenario, random: SeededRandom): Scenario {
-  const { faults, hasMoves, chaosFromMs, chaosToMs } = scenario;
-  const allReturn = faults.every(({ kind }) => kind !== "death");
-  const sparesDisks = hasMoves === true || random.chance(0.4);
-  const isPossible: Record<OperatorAction, boolean> = {
-    "set the minimum ISR of a topic": true,
-    "set the default minimum ISR": true,
-    "set ack.after": true,
-    elect: true,
-    reassign: allReturn,
-    "unregister a broker": allReturn,
-    // One bad disk can be half of the remaining voters.
-    "change the voters": allReturn && sparesDisks,
-  };
-  const possible = (Object.keys(isPossible) as OperatorAction[]).filter((action) => isPossible[action]);
+  const { faults, chaosFromMs, chaosToMs } = scenario;
   const outages = Array.from(
     { length: random.between(1, 3) },
     (): Fault => ({
@@ -33,7 +30,7 @@ export function withOperator(scenario: Scenario, random: SeededRandom): Scenario
     ...scenario,
     // Five voters keep their quorum while two replicas of a partition are down.
     nodeCount: random.chance(0.4) ? 5 : scenario.nodeCount,
-    operator: { sparesDisks, actions: random.shuffle(possible).slice(0, random.between(3, 6)) },
+    operator: { actions: random.shuffle([...ALL_ACTIONS]).slice(0, random.between(3, 6)) },
     faults: [...faults, ...outages],
   };
 }

@@ -15,7 +15,7 @@ export const MIN_ISR_ELECTS_STALE_REPLICA: PlantedBug = {
   within: 3,
   focus: again(13_000, (atMs) => [fault(atMs, "strand", { durationMs: 4000, a: 500 })], {
     nodeCount: 5,
-    operator: { actions: ["set the minimum ISR of a topic"], sparesDisks: true },
+    operator: { actions: ["set the minimum ISR of a topic"] },
   }),
   plant: () =>
     combineRemovals([

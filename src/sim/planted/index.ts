@@ -20,7 +20,7 @@ import { SWITCH_BEFORE_SYNC, SWITCH_WITHOUT_LAST_RECORDS } from "./directory-mov
 import { MIN_ISR_ELECTS_STALE_REPLICA } from "./elections.js";
 import { BATCH_SKIPPED_AT_LOAD, OLD_GENERATION_COMMITS } from "./groups.js";
 import type { PlantedBug } from "./plant.js";
-import { PEER_NOT_IDENTIFIED, VOTE_BEFORE_FSYNC } from "./raft.js";
+import { OWN_VOTERS_TRUSTED, PEER_NOT_IDENTIFIED, VOTE_BEFORE_FSYNC } from "./raft.js";
 import {
   ACK_BEFORE_HIGH_WATERMARK,
   COMMIT_ERROR_CONTAINED,
@@ -89,6 +89,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   MIN_ISR_ELECTS_STALE_REPLICA,
   VOTE_BEFORE_FSYNC,
   PEER_NOT_IDENTIFIED,
+  OWN_VOTERS_TRUSTED,
   REPORT_BEYOND_FLUSH,
   TRUNCATED_AT_BAD_CRC,
   FSYNC_RETRIED,

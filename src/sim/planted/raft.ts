@@ -2,6 +2,7 @@ import { PeerLink, type PeerLinkOptions } from "../../core/client/peer-link.js";
 import type { WrongPeer } from "../../core/ports/index.js";
 import { ElectionStore } from "../../core/raft/election/election-store.js";
 import { Quorum } from "../../core/raft/quorum.js";
+import { CallerCheck } from "../../core/raft/voters/caller-check.js";
 import { scenarioFromSeed } from "../swarm.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
@@ -38,4 +39,17 @@ export const PEER_NOT_IDENTIFIED: PlantedBug = {
         };
       }),
     ]),
+};
+
+/** With this bug, the first controller of a grown quorum leads alone again on an outdated disk. Ordinary seeds find it. */
+export const OWN_VOTERS_TRUSTED: PlantedBug = {
+  name: "own-voters-trusted",
+  what: "a node whose files may be outdated ignores what other nodes report about the voters",
+  invariants: [5, 6, 26, 31],
+  within: 20,
+  focus: ({ seed }) => scenarioFromSeed(seed),
+  plant: () =>
+    combineRemovals(
+      ["admits", "admitsView", "admitsPresumed"].map((name) => replaceMethod(CallerCheck, name, () => () => true)),
+    ),
 };

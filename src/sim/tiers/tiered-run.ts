@@ -1,7 +1,9 @@
 import { SeededRandom } from "../../core/base/random.js";
+import { ConfigResource } from "../../core/metadata/image.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { USUAL_LIMITS } from "../limits.js";
 import type { TierPlan } from "../scenario.js";
+import { storageConfigsOf } from "../scenario-compaction.js";
 import { type ClusterClient, clientFor } from "../workload/client.js";
 import { CommittedReader } from "../workload/committed-reader.js";
 import { PartitionReader } from "../workload/consumer.js";
@@ -66,7 +68,7 @@ export class TieredRun {
     for (const fault of plan.faults) this.faults.schedule(fault);
     this.every(CHECK_MS, scenario.endMs, () => this.check());
     world.later(scenario.endMs * 1000 - 1, () => this.finish());
-    world.later(1_000_000, () => this.startClients());
+    world.later(((scenario.restore?.atMs ?? 0) + 1000) * 1000, () => this.startClients());
   }
 
   private get nowMs(): number {
@@ -90,6 +92,7 @@ export class TieredRun {
     const deleteAtMs = random.between(15_000, scenario.chaosToMs);
     this.every(300, scenario.endMs - QUIET_MS, () =>
       simulation.runAs(process, () => {
+        if (scenario.restore !== undefined) this.tierRestoredTopics(writer);
         this.write(writer, BOUNDED);
         this.write(writer, KEPT);
         if (scenario.faults.every(({ kind }) => kind !== "death")) this.write(writer, SOLE);
@@ -106,6 +109,17 @@ export class TieredRun {
             .send(Apis.DeleteTopics, 6, { timeoutMs: 1000, topics: [{ name: DOOMED }] }, 2000, ignore, ignore);
       }),
     );
+  }
+
+  private tierRestoredTopics(client: ClusterClient): void {
+    const { scenario, checker } = this.world;
+    const resources = scenario.topics.flatMap(({ name }) => {
+      const committed = checker.committed?.configs.of(ConfigResource.topic, name);
+      const configs = storageConfigsOf(scenario, name).filter((config) => committed?.has(config.name) === false);
+      return configs.length === 0 ? [] : [{ resourceType: ConfigResource.topic, resourceName: name, configs }];
+    });
+    if (resources.length > 0)
+      client.anyLink().send(Apis.IncrementalAlterConfigs, 1, { resources }, 2000, ignore, ignore);
   }
 
   /** Appends a batch of a fixed size, and creates the topic if it is missing. */

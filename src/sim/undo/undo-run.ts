@@ -19,7 +19,7 @@ type Result = Pick<NonNullable<ResponseOf<typeof Apis.DescribeCluster>["undo"]>,
 
 const MISTAKES = ["delete topic", "delete topic", "delete records", "lower retention"] as const;
 /** Faults that can take all kept copies, which are not replicated again, or end the window. */
-const DESTRUCTIVE = /power-loss|full|damage|wipe|old-disk|rot|disk-errors|skip-time/;
+const DESTRUCTIVE = /power-loss|full|damage|wipe|empty-disk|old-|first-copy|rot|disk-errors|skip-time/;
 /** Time before a mistake in which such a fault may still have an effect, in ms. */
 const AFTERMATH_MS = 10_000;
 /** Time before the end of the faults after which no round begins, in ms. */

@@ -69,11 +69,11 @@ export class GroupWorkload {
     for (const group of this.groups) {
       for (const slot of group.slots) this.startMember(slot);
       for (const fault of group.plan.faults) {
-        world.later(fault.atMs * 1000, () => this.injectFault(group.slots[fault.member], fault));
+        world.onClientTime(fault.atMs, () => this.injectFault(group.slots[fault.member], fault));
       }
     }
     if (this.groups.length === 0) return;
-    world.later(world.scenario.chaosToMs * 1000, () => {
+    world.onClientTime(world.scenario.chaosToMs, () => {
       this.healedAtUs = world.simulation.nowUs;
       for (const { slots } of this.groups) {
         for (const slot of slots) {

@@ -31,8 +31,8 @@ export class MemberSlots {
 
   scheduleFaults(): void {
     const { world } = this;
-    for (const fault of this.plan.faults) world.later(fault.atMs * 1000, () => this.injectFault(fault));
-    world.later(world.scenario.chaosToMs * 1000, () => {
+    for (const fault of this.plan.faults) world.onClientTime(fault.atMs, () => this.injectFault(fault));
+    world.onClientTime(world.scenario.chaosToMs, () => {
       for (const slot of this.slots) if (slot !== null) world.simulation.unstall(slot.process);
     });
   }

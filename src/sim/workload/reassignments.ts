@@ -1,10 +1,11 @@
-import { ConfigResource } from "../../core/metadata/image.js";
+import { ConfigResource, type PartitionImage } from "../../core/metadata/image.js";
 import { isReassigning } from "../../core/metadata/partition.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { THROTTLE_CONFIGS, THROTTLE_SIDES } from "../../core/replication/throttles/replication-throttles.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { Violation } from "../checkers/violation.js";
+import { mayShrink } from "../promise/fault-model.js";
 import { AdminWorkload } from "./admin/admin-changes.js";
 import type { ClusterClient } from "./client.js";
 
@@ -58,14 +59,17 @@ export class MoveWorkload extends AdminWorkload {
 
   private reassign(client: ClusterClient, onDone: () => void): void {
     const { random } = client.ports;
-    const { scenario, nodes } = this.world;
+    const { scenario, nodes, requested } = this.world;
     const { name, partitions, replicationFactor } = scenario.topics[random.below(scenario.topics.length)];
     const ids = nodes.map(({ id }) => id);
     // A partition with a replica on every broker can only move by shrinking and growing again.
-    const count = replicationFactor === ids.length ? replicationFactor - random.below(2) : replicationFactor;
+    const shrinks = replicationFactor === ids.length && random.below(2) === 1 && mayShrink(this.world);
+    const count = shrinks ? replicationFactor - 1 : replicationFactor;
     const chosen = Array.from({ length: count }, () => ids.splice(random.below(ids.length), 1)[0]);
     const replicas = random.below(5) === 0 ? null : chosen;
-    const topics = [{ name, partitions: [{ partitionIndex: random.below(partitions), replicas }] }];
+    const partitionIndex = random.below(partitions);
+    const topics = [{ name, partitions: [{ partitionIndex, replicas }] }];
+    if (shrinks && replicas !== null) requested.shrunkPartitions.add(`${name}-${partitionIndex}`);
     client.anyLink().send(
       Apis.AlterPartitionReassignments,
       0,
@@ -74,16 +78,20 @@ export class MoveWorkload extends AdminWorkload {
       ({ responses }) => {
         onDone();
         if (responses[0]?.partitions[0]?.errorCode !== ErrorCode.NONE) return;
+        if (!shrinks && replicas !== null) requested.shrunkPartitions.delete(`${name}-${partitionIndex}`);
         this.world.count(replicas === null ? "reassignment cancelled" : "partition reassigned");
       },
       onDone,
     );
   }
 
-  /** Checks that every move has finished. */
+  /** Checks that every move has finished, unless it waits for a dead node. */
   finish(): void {
+    const isAlive = (id: number): boolean => !this.world.nodes[id - 1].isDead;
+    const canFinish = ({ replicas, removingReplicas }: PartitionImage): boolean =>
+      replicas.every((id) => isAlive(id) || removingReplicas.includes(id));
     for (const { name, partitions } of this.world.checker.committed?.topics.byId.values() ?? []) {
-      const open = partitions.find(isReassigning);
+      const open = partitions.filter(isReassigning).find(canFinish);
       if (open !== undefined) throw new Violation(31, `${name}-${open.index} is still being moved after healing`);
     }
   }

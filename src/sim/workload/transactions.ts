@@ -48,11 +48,11 @@ export class TransactionWorkload {
     this.run(() => this.createTopic(admin, plan.partitions));
     const { endMs } = world.scenario;
     for (const { atMs, producer } of plan.takeovers)
-      world.later(atMs * 1000, () => this.run(() => this.startProducer(producer)));
-    world.later((endMs - STOP_BEFORE_MS) * 1000, () => {
+      world.onClientTime(atMs, () => this.run(() => this.startProducer(producer)));
+    world.onClientTime(endMs - STOP_BEFORE_MS, () => {
       for (const incarnations of this.producers) for (const producer of incarnations) producer.stop();
     });
-    world.later((endMs - READ_BEFORE_MS) * 1000, () => {
+    world.onClientTime(endMs - READ_BEFORE_MS, () => {
       this.run(() => {
         for (const reader of this.readers) reader.stop();
         this.verifiers = this.newReaders("ledger-verifier");

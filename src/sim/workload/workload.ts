@@ -5,6 +5,7 @@ import { Violation } from "../checkers/violation.js";
 import type { SimProcess } from "../kernel/process.js";
 import { LossRecovery } from "../operator/loss-recovery.js";
 import { startOperator } from "../operator/operator-run.js";
+import { startVoterUpkeep } from "../operator/voters.js";
 import { storageConfigsOf } from "../scenario-compaction.js";
 import { UndoRun } from "../undo/undo-run.js";
 import { AclWorkload } from "./admin/acls.js";
@@ -146,23 +147,7 @@ export class Workload {
         for (const reader of this.readers) reader.poll();
       });
     });
-    if (scenario.groups.length > 0) this.world.later(700_000, () => this.groups.start());
-    if (this.shares !== null) this.world.later(750_000, () => this.shares?.start());
-    if (this.streams !== null) this.world.later(775_000, () => this.streams?.start());
-    if (scenario.transactions !== null) this.world.later(800_000, () => this.transactions.start());
-    if (this.aging !== null) this.world.later(850_000, () => this.aging?.start());
-    if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
-    if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
-    if (this.undo !== null) this.world.later(975_000, () => this.undo?.start());
-    if (scenario.hasAdminTools) {
-      this.world.later(980_000, () => this.metadata.start());
-      this.world.later(990_000, () => new Monitor(this.world).start());
-    }
-    const { operator } = scenario;
-    if (operator !== undefined)
-      this.world.later(scenario.chaosFromMs * 1000, () => startOperator(this.world, operator));
-    if (scenario.hasMoves) this.world.later(scenario.chaosFromMs * 1000, () => this.moves.start());
-    if (this.directoryMoves !== null) this.world.later(scenario.chaosFromMs * 1000, () => this.directoryMoves?.start());
+    if (!this.world.isRestorePending) this.startOthers();
     const width = Math.min(scenario.partitionsPerRequest ?? 1, partitions.length);
     const everyUs = Math.floor((width * 1_000_000) / scenario.batchesPerSecond);
     const tick = () => {
@@ -191,6 +176,30 @@ export class Workload {
       this.isProducing = false;
     });
     this.runAt((scenario.endMs - 7000) * 1000, () => this.startVerifiers(partitions));
+  }
+
+  /** Starts the clients whose checks cannot go back in time, and which therefore wait for a restore. */
+  startOthers(): void {
+    const { scenario } = this.world;
+    if (scenario.groups.length > 0) this.world.later(700_000, () => this.groups.start());
+    if (this.shares !== null) this.world.later(750_000, () => this.shares?.start());
+    if (this.streams !== null) this.world.later(775_000, () => this.streams?.start());
+    if (scenario.transactions !== null) this.world.later(800_000, () => this.transactions.start());
+    if (this.aging !== null) this.world.later(850_000, () => this.aging?.start());
+    if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
+    if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
+    if (this.undo !== null) this.world.later(975_000, () => this.undo?.start());
+    if (scenario.hasAdminTools) {
+      this.world.later(980_000, () => this.metadata.start());
+      this.world.later(990_000, () => new Monitor(this.world).start());
+    }
+    const { operator } = scenario;
+    if (operator !== undefined)
+      this.world.later(scenario.chaosFromMs * 1000, () => startOperator(this.world, operator));
+    if (scenario.hasMoves) this.world.later(scenario.chaosFromMs * 1000, () => this.moves.start());
+    if (this.directoryMoves !== null) this.world.later(scenario.chaosFromMs * 1000, () => this.directoryMoves?.start());
+    const hasDynamicQuorum = scenario.growth !== undefined || operator?.actions.includes("change the voters");
+    if (hasDynamicQuorum && !scenario.growth?.hasAutoJoin) startVoterUpkeep(this.world);
   }
 
   /**
@@ -233,7 +242,8 @@ export class Workload {
   }
 
   private createTopics(): void {
-    const { scenario } = this.world;
+    // A cluster with tiered topics has no snapshots, so `TieredRun` tiers them after the restore.
+    const scenario = { ...this.world.scenario, ...(this.world.isRestorePending && { tiers: undefined }) };
     this.admin.anyLink().send(
       Apis.CreateTopics,
       7,
