@@ -4,7 +4,7 @@ import { jarsOf } from "../kafka-versions/kafka-node.js";
 import { frameworkJars } from "./java.js";
 import { kafkaJvm } from "./kafka-jvm.js";
 import { previousKafkaHome } from "./previous-kafka.js";
-import { goProgram, pythonClients } from "./tools.js";
+import { goProgram, npmPackage, pythonClients } from "./tools.js";
 
 // A program that fills the tests' cache for the stages of `.ci/run` in its arguments, or for all. Tests download what
 // they lack themselves, but several files would then download the same tools at the same time.
@@ -19,4 +19,5 @@ if (stages.length === 0 || stages.includes("clients")) {
   await jarsOf("3.9");
   await testJars(RELEASES[0]);
   await goProgram();
+  await npmPackage("@platformatic/kafka@2.15.0");
 }
