@@ -29,6 +29,12 @@ interface Replicas {
   partitionById(topicId: Uuid, index: number): { readonly log: { readonly logStartOffset: number } | null } | null;
 }
 
+/** A log's config before a noted change. */
+interface FormerConfig extends Deed {
+  readonly config: LogConfig;
+  readonly topicConfigs: ReadonlyMap<string, string>;
+}
+
 /** Derives from the controller's notes what a broker keeps, and for how long. */
 export class NotedRules implements KeepingRules {
   private readonly config: NodeConfig;
@@ -107,12 +113,15 @@ export class NotedRules implements KeepingRules {
   }
 
   formerLimitsOf(log: KeptSource): (SizeAndAge & { readonly by: string }) | null {
-    const now = sizeAndAgeOf(log.config);
-    const wider = this.formerConfigsOf(log)
-      .map(({ config, by }) => ({ ...sizeAndAgeOf(config), by }))
-      .filter(
-        ({ retentionMs, retentionBytes }) => retentionMs > now.retentionMs || retentionBytes > now.retentionBytes,
-      );
+    const { topic, partition } = log;
+    const { retention } = this.logs;
+    // This broker's defaults may be wrong, so what any broker would have kept is kept.
+    const wider = this.formerConfigsOf(log).flatMap(({ config, topicConfigs, by }) => {
+      const widest = retention.widestLimitsOf({ topic, partition, config }, topicConfigs);
+      const wasLowered =
+        isWider(sizeAndAgeOf(config), sizeAndAgeOf(log.config)) || isWider(widest, retention.widestLimitsOf(log));
+      return wasLowered ? [{ ...widest, by }] : [];
+    });
     if (wider.length === 0) return null;
     return {
       retentionMs: Math.max(...wider.map(({ retentionMs }) => retentionMs)),
@@ -126,7 +135,7 @@ export class NotedRules implements KeepingRules {
   }
 
   /** Returns the configs that the log had before each noted change, oldest first. */
-  private formerConfigsOf({ topic, topicId }: KeptSource): (Deed & { readonly config: LogConfig })[] {
+  private formerConfigsOf({ topic, topicId }: KeptSource): FormerConfig[] {
     if (isInternalTopic(topic) || topic === REMOTE_METADATA_TOPIC) return [];
     const { configs } = this.source.image;
     const nodeId = String(this.config.nodeId);
@@ -145,9 +154,18 @@ export class NotedRules implements KeepingRules {
         .map(({ timeMs, by, values }) => {
           const others = [...current[level]].filter(([name]) => !names.includes(name));
           const former = { ...current, [level]: new Map([...others, ...Object.entries(values)]) };
-          return { timeMs, by, config: topicSettings(former.topic, former, this.config).log };
+          return {
+            timeMs,
+            by,
+            topicConfigs: former.topic,
+            config: topicSettings(former.topic, former, this.config).log,
+          };
         });
     });
     return changes.sort((a, b) => a.timeMs - b.timeMs);
   }
+}
+
+function isWider(limits: SizeAndAge, other: SizeAndAge): boolean {
+  return limits.retentionMs > other.retentionMs || limits.retentionBytes > other.retentionBytes;
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { listUndoable, purgeKept, restoreKept } from "../../../src/admin/undo.js";
+import { Apis } from "../../../src/core/protocol/apis.js";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
 import { TIERED } from "../tiered-cluster.js";
 import { HOUR_MS, UndoCluster } from "./undo-cluster.js";
@@ -72,6 +73,27 @@ test("only what the old retention would have kept is kept", async () => {
   await cluster.undo();
   assert.deepEqual(cluster.consume("t-restored"), before.slice(10));
 });
+
+for (const wrongDefault of ["log.retention.bytes", "log.retention.ms"]) {
+  test(`a lowered retention is undone, although the leader has a wrong ${wrongDefault}`, async () => {
+    const cluster = new UndoCluster().withTopic(25);
+    const before = cluster.consume();
+    cluster.shutdown(1);
+    cluster.properties = { ...cluster.properties, [wrongDefault]: "1" };
+    cluster.restart(1);
+    cluster.until(() => cluster.partition().isr.length === 3, 10_000, "broker 1 is in sync");
+    cluster.request(2, Apis.ElectLeaders, 2, { topicPartitions: [{ topic: "t", partitions: [0] }], timeoutMs: 1000 });
+    cluster.until(() => cluster.partition().leader === 1, 1000, "broker 1 leads");
+    cluster.alter({ "retention.ms": "2" });
+    untilStart(cluster, 25);
+    assert.deepEqual(
+      cluster.ids.map((id) => cluster.leftovers(id).length),
+      [1, 1, 1],
+    );
+    await cluster.undo();
+    assert.deepEqual(cluster.consume("t-restored"), before);
+  });
+}
 
 test("ordinary retention and compaction keep nothing, also after a raised limit", async () => {
   const configs = { "retention.bytes": "15000", "cleanup.policy": "compact,delete", "min.cleanable.dirty.ratio": "0" };

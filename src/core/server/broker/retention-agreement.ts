@@ -156,8 +156,8 @@ export class RetentionAgreement implements RetentionSource {
     return this.appendRules.apply(config, this.configs.topicOverrides(topic, image), own);
   }
 
-  widestLimitsOf({ topic, config }: RetainedLog): SizeAndAge {
-    const overrides = this.configs.topicOverrides(topic, this.source.image);
+  widestLimitsOf({ topic, config }: RetainedLog, topicConfigs?: ReadonlyMap<string, string>): SizeAndAge {
+    const overrides = topicConfigs ?? this.configs.topicOverrides(topic, this.source.image);
     const others = defaultsOf((this.pending ?? this.evidence)?.witnesses);
     const all = [config, ...others.map((defaults) => withOverrides(defaults, overrides, config))].map(sizeAndAgeOf);
     return {

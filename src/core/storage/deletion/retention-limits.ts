@@ -33,8 +33,8 @@ export interface RetentionSource {
   limitsOf(log: RetainedLog): RetentionLimits | null;
   /** Returns the rules for a leader's appends, which decide whether and when a record expires. */
   appendRulesOf(log: RetainedLog): ValidationRules;
-  /** Returns the widest limits that any broker has for the log. */
-  widestLimitsOf(log: RetainedLog): SizeAndAge;
+  /** Returns the widest limits that any broker has for the log, or would have with these configs of its topic. */
+  widestLimitsOf(log: RetainedLog, topicConfigs?: ReadonlyMap<string, string>): SizeAndAge;
 }
 
 export type SizeAndAge = Pick<RetentionLimits, "retentionMs" | "retentionBytes">;
