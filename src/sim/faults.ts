@@ -7,7 +7,7 @@ import type { SimProcess } from "./kernel/process.js";
 import { START_WALL_MS } from "./kernel/simulation.js";
 import { MovedAddresses } from "./network/moved-addresses.js";
 import { cutLinks, keepRequests, narrowPaths, raiseFirewall } from "./network/network-faults.js";
-import { mayDie } from "./promise/fault-model.js";
+import { mayDie, mayMoveClocks } from "./promise/fault-model.js";
 import { DAMAGING, type Fault } from "./scenario.js";
 import { grayFaultOf } from "./scenario-gray-disks.js";
 import { describeFault } from "./scenario-text.js";
@@ -288,7 +288,7 @@ export class FaultInjector {
       case "succession":
         return this.failTwoLeaders(fault, node, random);
       case "skip-time":
-        return this.skipTime(fault.a * 60_000);
+        return mayMoveClocks(world, fault.kind) && this.skipTime(fault.a * 60_000);
       case "set-retention":
         return this.setRetention((["short", "small", "unlimited"] as const)[fault.a % 3]);
       case "full-disk-start":
@@ -301,6 +301,7 @@ export class FaultInjector {
         });
         return true;
       case "wrong-clock":
+        if (!mayMoveClocks(world, fault.kind)) return false;
         return this.setWrongClock(node, WRONG_CLOCKS_MS[fault.a % WRONG_CLOCKS_MS.length], fault.durationMs * 2);
       case "elect-preferred":
         return world.workload.electPreferred();

@@ -4,6 +4,7 @@ import type { SeededRandom } from "../../core/base/random.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { nodeConfigOf } from "../../core/config/node-config-from.js";
 import { type Api, Apis } from "../../core/protocol/apis.js";
+import { decode } from "../../core/protocol/codec.js";
 import { decodeRequestHeader, FrameReader } from "../../core/protocol/frames.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import { CONTROLLER_PORT } from "../broker-program.js";
@@ -60,10 +61,10 @@ export class MovedAddresses {
     const isForeign = cluster.nodes.every(({ machine }) => machine !== to);
     cluster.note(`ADDRESS: for node ${from.id}, the name of node ${meant.id} leads to ${to.name}`);
     const onSend = (chunks: readonly Uint8Array[], port: number): void => {
-      const allowed = port === CONTROLLER_PORT && !isForeign ? SEARCH : HANDSHAKE;
-      const key = apiKeysIn(chunks).find((each) => !allowed.some((api) => api.key === each));
-      if (key === undefined) return;
-      const name = Object.values(Apis).find((api) => api.key === key)?.name;
+      const maySearch = port === CONTROLLER_PORT && !isForeign;
+      const frame = framesIn(chunks).find((each) => !isHarmless(each, maySearch));
+      if (frame === undefined) return;
+      const name = Object.values(Apis).find((api) => api.key === decodeRequestHeader(frame).apiKey)?.name;
       // The sender would contain an error that is thrown in its own turn.
       cluster.later(0, () => {
         throw new Violation(70, `node ${from.id} sent ${name} for node ${meant.id} to ${to.name}`);
@@ -108,11 +109,20 @@ export class MovedAddresses {
   }
 }
 
+/** Returns whether a request may reach the wrong node. `maySearch` says that this is a controller of the same cluster. */
+export function isHarmless(frame: Uint8Array, maySearch: boolean): boolean {
+  const { apiKey, apiVersion, bodyAt } = decodeRequestHeader(frame);
+  if (!maySearch || apiKey !== Apis.Vote.key) return (maySearch ? SEARCH : HANDSHAKE).some(({ key }) => key === apiKey);
+  // This form asks a bootstrap server for the voters. It names neither a voter nor a candidate.
+  const { voterId, topics } = decode(Apis.Vote.request, apiVersion, frame, bodyAt);
+  return voterId < 0 && topics.every(({ partitions }) => partitions.every(({ replicaId }) => replicaId < 0));
+}
+
 /** `chunks` must consist of whole requests. */
-function apiKeysIn(chunks: readonly Uint8Array[]): number[] {
+function framesIn(chunks: readonly Uint8Array[]): Uint8Array[] {
   const reader = new FrameReader(MAX_REQUEST_BYTES);
   reader.push(concatBytes(chunks));
-  const keys: number[] = [];
-  for (let frame = reader.next(); frame !== null; frame = reader.next()) keys.push(decodeRequestHeader(frame).apiKey);
-  return keys;
+  const frames: Uint8Array[] = [];
+  for (let frame = reader.next(); frame !== null; frame = reader.next()) frames.push(frame);
+  return frames;
 }

@@ -48,6 +48,11 @@ export function mayShrink({ nodes }: CheckedCluster): boolean {
   return nodes.every(({ isDead }) => !isDead);
 }
 
+/** Skipped time belongs to temporary clusters, whose nodes share one clock. So a run has either that or a wrong clock. */
+export function mayMoveClocks({ counters }: CheckedCluster, kind: "skip-time" | "wrong-clock"): boolean {
+  return !counters.has(kind === "skip-time" ? "fault: wrong-clock" : "fault: skip-time");
+}
+
 function isUnopposed(objections: Objections, world: CheckedCluster, node: SimNode): boolean {
   const reason = objections.find(([, applies]) => applies(world, node))?.[0];
   if (reason !== undefined) world.count(`loss not covered: ${reason}`);
