@@ -46,7 +46,7 @@ test("kafkajs and a client that sorts the list both deliver exactly the committe
         : buildBatch({ ...header, isTransactional: true }, [{ key: null, value: null }], SIM_CODECS);
     });
     const overlapping = log.aborted.filter(({ firstOffset, lastOffset }) => lastOffset >= from && firstOffset < to);
-    const abortedTransactions = inOrderOfRecords(overlapping, chunks);
+    const abortedTransactions = inOrderOfRecords(overlapping, chunks, new RecordCursor(SIM_CODECS.compression));
     const committed = entries.filter((each) => !each.isMarker && !each.isAborted).map(({ offset }) => offset);
 
     const messages = entries.map(({ offset, producerId, isMarker, isAborted }) => {
@@ -59,6 +59,10 @@ test("kafkajs and a client that sorts the list both deliver exactly the committe
       committed,
       `seed ${seed}`,
     );
+
+    // Older releases of aiokafka and @platformatic/kafka crash at an abort marker whose transaction is not listed.
+    for (const transaction of overlapping.filter(({ lastOffset }) => lastOffset < to))
+      assert.ok(abortedTransactions.includes(transaction), `seed ${seed}`);
 
     const sorted = new AbortedBatches(abortedTransactions, new RecordCursor(SIM_CODECS.compression));
     const kept = entries.filter(({ isMarker }, at) => !sorted.has(chunks[at], 0) && !isMarker);

@@ -1,14 +1,17 @@
 import { batchBytes, isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.js";
+import { ControlType, parseControlType } from "../../protocol/records/control.js";
+import type { RecordCursor } from "../../protocol/records/cursor.js";
 import type { AbortedTransaction } from "../../storage/log-read.js";
 
 /**
- * Returns those of the aborted transactions that have records in `chunks`, in the order of these records. kafkajs takes
+ * Returns those of the aborted transactions that have a batch in `chunks`, in the order of these batches. kafkajs takes
  * at most one transaction from the list for each record. With any other list, it can therefore deliver aborted records,
  * or drop committed ones. Each producer's transactions in `aborted` must be in order.
  */
 export function inOrderOfRecords(
   aborted: readonly AbortedTransaction[],
   chunks: readonly Uint8Array[],
+  cursor: RecordCursor,
 ): readonly AbortedTransaction[] {
   if (aborted.length < 2) return aborted;
   /** Each producer's transactions that no batch has reached, the last one first. */
@@ -25,9 +28,14 @@ export function inOrderOfRecords(
       if (own === undefined) continue;
       let reached: AbortedTransaction | undefined;
       while (own.length > 0 && own[own.length - 1].firstOffset <= lastOffset(bytes, at)) reached = own.pop();
-      // A transaction whose first batch here is its marker has no records here.
-      if (reached !== undefined && !isControl(bytes, at)) ordered.push(reached);
+      // Older releases of aiokafka and @platformatic/kafka crash at an abort marker whose transaction is not listed.
+      if (reached !== undefined && (!isControl(bytes, at) || isAbortMarker(bytes, at, cursor))) ordered.push(reached);
     }
   }
   return ordered;
+}
+
+function isAbortMarker(bytes: Uint8Array, at: number, cursor: RecordCursor): boolean {
+  cursor.reset(bytes, at);
+  return cursor.next() && parseControlType(cursor.key) === ControlType.ABORT;
 }

@@ -330,7 +330,8 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
         part.aborted =
           part.remote?.aborted ??
           (part.bytes === 0 ? NO_ABORTED : partition.log.abortedTransactions(part.startOffset, part.nextOffset));
-        if (this.isForConsumer) part.aborted = inOrderOfRecords(part.aborted, part.chunks);
+        if (this.isForConsumer)
+          part.aborted = inOrderOfRecords(part.aborted, part.chunks, partition.log.context.cursor);
       }
       if (part.remote !== null) this.onRemoteResult(part.bytes, part.remote.waitMs);
     }

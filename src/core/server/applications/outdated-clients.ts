@@ -4,7 +4,7 @@
 export const OUTDATED_CLIENT_MESSAGE = "A client is too old.";
 
 export const OUTDATED_CLIENT_ADVICE =
-  "Upgrade the client, or set its protocol version to Kafka 2.1 or later. If neither is possible, it needs Apache Kafka 3.";
+  "Upgrade the client, or set its protocol version to Kafka 2.1 or later. For its commits, an older sarama also needs Consumer.Offsets.Retention. If none of this is possible, it needs Apache Kafka 3.";
 
 /** `request` names what the client sends, such as "version 1 of Produce". */
 export function describeOutdatedClient(who: string, request: string): string {
