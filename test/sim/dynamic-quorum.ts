@@ -93,7 +93,8 @@ export function write(cluster: OperatedCluster, keys: readonly string[]): void {
 export function read(cluster: OperatedCluster): string[] {
   cluster.until(() => cluster.partition.leader > 0, 20_000, "the partition has a leader");
   const topics = [{ topic: "t", partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }];
-  const { responses } = cluster.request(cluster.partition.leader, Apis.Fetch, 12, { topics, maxBytes: 1 << 20 });
+  const body = { topics, minBytes: 1, maxBytes: 1 << 20, maxWaitMs: 5000 };
+  const { responses } = cluster.request(cluster.partition.leader, Apis.Fetch, 12, body);
   const [{ errorCode, records }] = responses[0].partitions;
   assert.equal(errorCode, 0);
   return readRecords(records ?? new Uint8Array(0), []).map(({ key }) => String(key));

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Apis } from "../../src/core/protocol/apis.js";
+import { decode, encode } from "../../src/core/protocol/codec.js";
 import { readNode } from "../../src/core/server/recovery/node-contents.js";
-import { rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.js";
+import { followSurvivor, rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.js";
 import {
   addController,
   addressesOf,
@@ -19,7 +20,7 @@ import {
   votersOf,
   write,
 } from "./dynamic-quorum.js";
-import type { OperatedCluster } from "./operated-cluster.js";
+import { OperatedCluster } from "./operated-cluster.js";
 
 const KEYS = ["a", "b", "c"];
 
@@ -38,9 +39,12 @@ function backUp(cluster: OperatedCluster, id: number): () => void {
   return () => cluster.disk(id).replaceFiles(files);
 }
 
+function filesOf(id: number) {
+  return { id, config: null, directories: ["/data"], metadataDirectory: "/data" };
+}
+
 function rebuildOn(cluster: OperatedCluster, id: number): void {
-  const files = { id, config: null, directories: ["/data"], metadataDirectory: "/data" };
-  cluster.prepare(id, (ports) => rebuildFrom(ports, readNode(ports, files)));
+  cluster.prepare(id, (ports) => rebuildFrom(ports, readNode(ports, filesOf(id))));
 }
 
 /** Each fault is prepared while node 1 is the only voter, and applied once there are three. */
@@ -137,6 +141,80 @@ for (const fault of Object.keys(FAULTS)) {
     });
   });
 }
+
+for (const how of ["standalone", [1]] as const)
+  test(`voters that restart as followers of a first controller that leads alone elect another, after ${how}`, () => {
+    const cluster = dynamicCluster(3, [1, 2, 3]);
+    format(cluster, 1, how);
+    cluster.start(1);
+    for (const id of [2, 3]) addController(cluster, id);
+    createTopic(cluster, [1, 2, 3]);
+    write(cluster, KEYS);
+    assert.ok(leads(cluster, 1));
+    for (const id of cluster.ids) cluster.kill(id);
+    format(cluster, 1, how);
+    cluster.start(1);
+    untilVoter(cluster, 1);
+    for (const id of [2, 3]) cluster.start(id);
+    cluster.until(() => cluster.stopReason(1) !== null, 20_000, "node 1 stops");
+    assert.doesNotMatch(cluster.transcript(2000), /does not recognize this broker's epoch/);
+    cluster.kill(1);
+    cluster.until(() => cluster.partition.leader > 1, 20_000, "another broker leads the partition");
+    cluster.untilReady(20_000);
+    assert.deepEqual(read(cluster), KEYS);
+    cluster.start(1);
+    assertRejoined(cluster);
+  });
+
+test("paused voters elect another leader if theirs has meanwhile begun a history of its own", () => {
+  const cluster = dynamicCluster(3, [1, 2, 3]);
+  format(cluster, 1, "standalone");
+  cluster.start(1);
+  for (const id of [2, 3]) addController(cluster, id);
+  createTopic(cluster, [1, 2, 3]);
+  write(cluster, KEYS);
+  for (const id of [2, 3]) cluster.pause(id);
+  cluster.kill(1);
+  format(cluster, 1, "standalone");
+  cluster.start(1);
+  untilVoter(cluster, 1);
+  for (const id of [2, 3]) cluster.resume(id);
+  cluster.until(() => cluster.stopReason(1) !== null, 20_000, "node 1 stops");
+  cluster.kill(1);
+  cluster.start(1);
+  assertRejoined(cluster);
+});
+
+test("a node that remembers a voter's former disk makes that voter poll only once", () => {
+  const cluster = dynamicCluster(3, [1, 2, 3]);
+  for (const id of cluster.ids) format(cluster, id, [1, 2, 3]);
+  cluster.startAll();
+  cluster.untilReady(20_000);
+  const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0, replicaId: 3 }] }];
+  const body = { voterId: 1, knownDirectoryId: "Zm9ybWVyLWRpc2staWQtMQ", topics };
+  const diskIds = new Set<string | undefined>();
+  for (let request = 1; request <= 3; request++) {
+    const raft = cluster.node(1).raft ?? assert.fail();
+    const decoded = decode(Apis.Vote.request, 2, encode(Apis.Vote.request, 2, body));
+    const connection = { listener: { name: "CONTROLLER" } };
+    cluster.runOn(1, () => raft.handle({ api: Apis.Vote, version: 2, body: decoded, connection, respond: () => {} }));
+    untilVoter(cluster, 1);
+    diskIds.add(raft.standing.diskId);
+  }
+  assert.equal(diskIds.size, 1);
+});
+
+test("a static quorum is rebuilt without its third voter, although the second runs on a copy", () => {
+  const cluster = new OperatedCluster().open();
+  write(cluster, KEYS);
+  for (const id of cluster.ids) cluster.kill(id);
+  cluster.disk(2).replaceFiles(cluster.disk(2).copyFiles());
+  rebuildOn(cluster, 1);
+  cluster.prepare(2, (ports) => followSurvivor(ports, filesOf(2)));
+  for (const id of [1, 2]) cluster.start(id);
+  cluster.untilReady(20_000);
+  assert.ok(leads(cluster, 1));
+});
 
 test("a backup from when the first controller was alone waits for the controllers in its configs, and names them", () => {
   const cluster = grownCluster("gets a backup from when it was alone");

@@ -96,7 +96,10 @@ const TEXTS: Partial<Record<Cause, readonly [headline: string, next: string]>> =
     "WHO [is|are] behind",
     "Wait, and stop no other broker. If that lasts, check the disk and network of WHO.",
   ],
-  "controller-missing": ["A controller is missing", "Start that controller, and stop no other."],
+  "controller-missing": [
+    "A controller is missing",
+    "Start that controller, and stop no other. If it runs on a new disk in a dynamic quorum, remove its voter and add it again.",
+  ],
   "cut-off": ["WHO [is|are] cut off", "Check the network between WHO and the controllers."],
   "partitions-stalled": ["Writes are stalled", "Check the disk and network of WHO."],
   "store-failing": [

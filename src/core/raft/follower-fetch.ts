@@ -228,7 +228,7 @@ export class FollowerFetch {
     node.pollSoon();
   }
 
-  /** Called when the connection to a peer breaks or is refused. */
+  /** Called when the connection to a peer breaks, or the peer refuses it or a fetch. */
   onPeerGone(peer: Peer, now: number): void {
     const { node } = this;
     const { state } = node.quorum;
@@ -320,6 +320,8 @@ export class FollowerFetch {
       error,
     });
     peer.backOff(now + node.requestTimeoutMs / 4);
+    // A leader that refuses fetches is as good as gone, but its responses would keep postponing the election.
+    this.onPeerGone(peer, now);
     this.search.advance();
     node.pollSoon();
   }

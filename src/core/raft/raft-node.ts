@@ -281,7 +281,10 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.phase = "running";
     // A leader announces itself to a silent voter twice within the fetch timeout.
     this.standing.listensUntilMs = this.clock.nowMs() + this.quorum.times.fetchTimeoutMs;
-    this.quorum.initialize(stored, this.raftLog.lastFetchedEpoch, this.clock.nowMs());
+    // The former leader may now lead a history of its own, and the broker would register there before a fetch shows that.
+    const isLeaderDoubtful = this.history.kraftVersion > 0 && stored.leaderId !== this.nodeId;
+    const election = isLeaderDoubtful ? { ...stored, leaderId: null } : stored;
+    this.quorum.initialize(election, this.raftLog.lastFetchedEpoch, this.clock.nowMs());
     if (content !== null && !isBootstrapSnapshot(content.id)) this.deliverSnapshot(content);
     if (!this.isRunning) return;
     this.ports.logger.info("Joining the metadata quorum.", {

@@ -80,6 +80,8 @@ export class Standing implements VoterFileOwner {
   private directories: Readonly<Record<number, Uuid>>;
   private renewedDiskId: Uuid | undefined;
   private onlyVoterSince: LogPosition | undefined;
+  /** The disks whose place this node has taken in this run. A node that its poll did not reach keeps naming them. */
+  private readonly supersededDisks = new Set<Uuid>();
   private isSaving = false;
 
   constructor(node: StandingOwner, memory: VoterMemory) {
@@ -268,7 +270,8 @@ export class Standing implements VoterFileOwner {
   onKnownAs(directoryId: Uuid): boolean {
     const { quorum, clock, ports, log } = this.node;
     if (directoryId === ZERO_UUID || directoryId === this.diskId || this.isAmnesiac) return false;
-    if (!quorum.voters.isVoter(quorum.local)) return false;
+    if (!quorum.voters.isVoter(quorum.local) || this.supersededDisks.has(directoryId)) return false;
+    this.supersededDisks.add(directoryId);
     if (!this.isBlank) {
       this.renewedDiskId = randomUuid(ports.random);
       const message =

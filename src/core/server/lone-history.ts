@@ -30,7 +30,7 @@ export function setLoneHistoryAside(ports: Ports, config: NodeConfig): void {
       lock.release();
     }
   }
-  setVoterClaim(ports, metadataLogDir, claim, { isAmnesiac: true });
+  setVoterClaim(ports, metadataLogDir, claim, "amnesiac");
   const message =
     'This node has set aside what it wrote while it led alone, and now rejoins its quorum. "holdfast recover export" prints those records.';
   logger.warn(message, { directories: directories.join(",") });

@@ -96,16 +96,16 @@ export function trustVoter(ports: Pick<Ports, "disk">, directory: string): void 
 
 /**
  * Makes a stopped node without a metadata log vote only for logs that reach `claim`, so that it does
- * not help to found a new cluster. Throws DiskError.
+ * not help to found a new cluster. A "trusted" node polls nobody first, even on a copy. Throws DiskError.
  */
 export function setVoterClaim(
   ports: Pick<Ports, "disk">,
   directory: string,
   claim: LogPosition,
-  { isAmnesiac } = { isAmnesiac: false },
+  memory: "trusted" | "amnesiac",
 ): void {
-  const bytes = encodeFile({ sequence: 0, identity: "", record: { ...EMPTY_VOTER_RECORD, claim, isAmnesiac } });
-  ports.disk.writeFileAtomicallySync(`${directory}/${VOTER_FILE}`, bytes);
+  const record = { ...EMPTY_VOTER_RECORD, claim, isTrusted: memory === "trusted", isAmnesiac: memory === "amnesiac" };
+  ports.disk.writeFileAtomicallySync(`${directory}/${VOTER_FILE}`, encodeFile({ sequence: 0, identity: "", record }));
 }
 
 function encodeSlot(slot: Slot): Uint8Array {

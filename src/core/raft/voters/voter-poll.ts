@@ -153,7 +153,7 @@ export class VoterPoll {
     if (now >= this.reportAtMs) {
       this.reportAtMs = Number.POSITIVE_INFINITY;
       const message =
-        'This node may have lost votes or metadata, so it cannot join the quorum until the other controllers are running. If they are gone for good, run "holdfast recover".';
+        'This node may have lost votes or metadata, so it cannot join the quorum until the other controllers are running. If they are gone for good, run "holdfast recover quorum".';
       this.node.ports.logger.warn(message, { waitingFor: [...this.awaited, ...this.awaitedServers].join(",") });
     }
     return this.reportAtMs;

@@ -82,7 +82,7 @@ export function rebuildFrom(ports: Ports, survivor: NodeContents): string | null
  */
 export function followSurvivor(ports: Ports, files: NodeFiles): string | null {
   const moved = setMetadataAside(ports, files);
-  setVoterClaim(ports, files.metadataDirectory, { epoch: EPOCH_MARGIN, offset: 1 });
+  setVoterClaim(ports, files.metadataDirectory, { epoch: EPOCH_MARGIN, offset: 1 }, "trusted");
   return moved;
 }
 

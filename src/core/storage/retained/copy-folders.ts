@@ -116,7 +116,9 @@ function strayLog(disk: Disk, path: string, names: readonly string[]): StoredCop
     timeMs,
     purgedMs: timeMs,
     reason:
-      log.topic === METADATA_TOPIC ? "the quorum was rebuilt" : "the metadata does not assign this log to this broker",
+      log.topic === METADATA_TOPIC
+        ? "the quorum was rebuilt, or this node had led it alone"
+        : "the metadata does not assign this log to this broker",
     isUnreadable: false,
   };
 }
