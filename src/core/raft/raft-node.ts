@@ -6,6 +6,7 @@ import type { LogListener } from "../storage/log-listener.js";
 import { StorageError } from "../storage/storage-error.js";
 import { AwakeClock } from "./awake-clock.js";
 import { kraftVersionRecord, leaderChangeRecord, votersRecord } from "./control-records.js";
+import { describeLogDamage, lastCopyDamaged } from "./damaged-log.js";
 import { DurableElection } from "./election/durable-election.js";
 import type { ElectionState } from "./election/election-state.js";
 import { Elections } from "./election/elections.js";
@@ -231,7 +232,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     const from = content?.id.offset ?? 0;
     this.raftLog.highWatermark = from;
     const stored = this.election.load(log.logStartOffset <= from);
-    if (standing.isLogDamaged) this.reportDamagedLog();
+    if (standing.isLogDamaged) this.reportDamagedLog(from);
     this.admission = new QuorumAdmission(this, (problem) => {
       if (problem === null) this.joinQuorum(stored, content);
       else this.onRaftLogFailed(new StorageError("UNUSABLE", log.directory, problem));
@@ -252,36 +253,22 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   }
 
   /** Throws StorageError if no other node can replace the log. */
-  private reportDamagedLog(): void {
-    if (this.standing.isAlone) throw this.lastCopyDamaged();
+  private reportDamagedLog(snapshotOffset: number): void {
+    const { log, ports, standing } = this;
+    if (standing.isAlone) throw lastCopyDamaged(log, snapshotOffset);
     const message = "The metadata log is damaged; this node cannot lead the quorum until it has fetched the log again.";
-    this.ports.logger.error(message, { path: this.log.directory, detail: this.damageDetail });
+    ports.logger.error(message, { path: log.directory, detail: describeLogDamage(log, snapshotOffset) });
   }
 
   onStranded(): void {
-    if (this.standing.isLogDamaged) this.fail(this.lastCopyDamaged());
-  }
-
-  private lastCopyDamaged(): StorageError {
-    const { directory } = this.log;
-    const message = `The metadata log in ${directory} is damaged: ${this.damageDetail}. No other controller has a copy. Restore the directory, or run "holdfast recover quorum" with this node's configuration.`;
-    return new StorageError("DAMAGED", directory, message);
-  }
-
-  /** Until a damaged log is replaced, the high watermark is the offset of the snapshot. */
-  private get damageDetail(): string {
-    const { damage, logStartOffset } = this.log;
-    if (damage !== null) return damage.detail;
-    return logStartOffset > this.highWatermark
-      ? `it starts at offset ${logStartOffset}, but no intact snapshot contains the records before it`
-      : "a batch has the wrong leader epoch";
+    if (this.standing.isLogDamaged) this.fail(lastCopyDamaged(this.log, this.snapshots.latest?.offset ?? 0));
   }
 
   private joinQuorum(stored: ElectionState, content: SnapshotContent | null): void {
     this.phase = "running";
     // A leader announces itself to a silent voter twice within the fetch timeout.
     this.standing.listensUntilMs = this.clock.nowMs() + this.quorum.times.fetchTimeoutMs;
-    // The former leader may now lead a history of its own, and the broker would register there before a fetch shows that.
+    // The former leader may now lead a history of its own, and the broker would register there at once.
     const isLeaderDoubtful = this.history.kraftVersion > 0 && stored.leaderId !== this.nodeId;
     const election = isLeaderDoubtful ? { ...stored, leaderId: null } : stored;
     this.quorum.initialize(election, this.raftLog.lastFetchedEpoch, this.clock.nowMs());
