@@ -66,6 +66,7 @@ export class ClusterChecker {
       known: new WeakMap(),
       epochAtStop: -1,
       lostPower: false,
+      hasYetToJoin: false,
       damage: new DamageChecker(node),
     }));
     this.images = new ImageChecker(world, this);
@@ -338,6 +339,8 @@ export class ClusterChecker {
   }
 
   private inspectMetadata(state: NodeState, probe: BrokerProbe): void {
+    const standing = probe.raft?.standing.state;
+    state.hasYetToJoin = standing === "blank" || standing === "amnesiac";
     const raft = probe.raft;
     if (raft !== null) {
       if (raft.log !== null) this.checkerForLog(state, raft.log);

@@ -28,5 +28,7 @@ export interface NodeState {
   /** Broker epoch of the node when it last stopped or was damaged; −1 if it never was. */
   epochAtStop: number;
   lostPower: boolean;
+  /** Whether the node was last seen with a new disk, or waiting for the answers to its poll. */
+  hasYetToJoin: boolean;
   readonly damage: DamageChecker;
 }

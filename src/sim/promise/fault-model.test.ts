@@ -20,6 +20,13 @@ test("any one of three nodes may be damaged, but no second one", () => {
   assert.ok(!mayLowerMinimum(world));
 });
 
+test("while one of three voters has yet to join, only that one may be damaged or die", () => {
+  const world = worldWith();
+  world.checker.states[1].hasYetToJoin = true;
+  assert.deepEqual(damageable(world), [2]);
+  assert.ok(!mayDie(world, world.nodes[2]));
+});
+
 test("a removal that may still happen protects the two remaining voters, but not four of five", () => {
   const [three, five] = [worldWith(), worldWith({ nodeCount: 5 })];
   for (const { requested } of [three, five]) requested.voterChanges.set(3, "remove");

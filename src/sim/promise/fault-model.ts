@@ -69,8 +69,10 @@ function keepsQuorum({ checker, requested, scenario }: CheckedCluster, faulty: n
   const mayChange = (id: number, kind: string): boolean => id === changed || requested.voterChanges.get(id) === kind;
   return checker.metadata.currentVoters.every((voters) => {
     const bad = [...new Set(faulty)].filter((id) => voters.includes(id) || joinsByItself || mayChange(id, "add"));
-    const good = voters.filter((id) => !faulty.includes(id) && !mayChange(id, "remove"));
-    return bad.length === 0 || good.length > bad.length;
+    const kept = voters.filter((id) => !faulty.includes(id) && !mayChange(id, "remove"));
+    // A voter that has missed the founding cannot tell that from a lost disk, so it needs the others to join.
+    const unjoined = kept.filter((id) => checker.states[id - 1].hasYetToJoin).length;
+    return bad.length === 0 || kept.length - unjoined > bad.length + unjoined;
   });
 }
 
