@@ -7,6 +7,7 @@ import { shrink } from "./combinations/shrink.js";
 const LEFT_OUT: Readonly<Record<string, string>> = {
   leader: "it only reads",
   events: "it only reads",
+  servicePort: "it only reads",
   topic: "it only builds a name",
   group: "it only builds a name",
   openRegistry: "it only opens a port for the registry, which the model does not have",

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClientRuntime, ScheduledCall } from "../../admin/client/client-runtime.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import { pause, waitForBrokers } from "../../admin/readiness.js";
 import type { Loss } from "../../admin/reports.js";
 import type { BrokerEvent, EventScope } from "../../core/base/events.js";
@@ -12,7 +12,6 @@ import { adoptCopy } from "../../core/storage/directories/previous-run.js";
 import { NodeDisk } from "../../runtime/disk/disk.js";
 import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
 import { ExitCode, Failure, ListenFailure } from "../../runtime/failure.js";
-import { afterAwakeMs, awakeMs } from "../../runtime/time/awake-time.js";
 import { setImmediate } from "../../runtime/time/real-time.js";
 import { awakeRuntime } from "../awake-runtime.js";
 import { type ExistingCluster, openPersistentDirectory, release, saveClusterState } from "../data-directory.js";
@@ -55,6 +54,7 @@ import {
   latestImage,
   removeFromGroups,
 } from "./restored-brokers.js";
+import { startLimit, withTimeout } from "./work-limit.js";
 
 export interface InProcessOptions {
   /**
@@ -332,12 +332,12 @@ export class InProcessCluster implements RunningCluster {
 
   /** Waits until `unfinished` returns null. On timeout, throws a `Failure` that begins with `problem`. */
   private async waitForWork(problem: string, timeoutMs: number, unfinished: () => string | null): Promise<void> {
-    const deadline = awakeMs() + timeoutMs;
+    const leftMs = startLimit(timeoutMs);
     for (;;) {
       this.requireNotStopped();
       const reason = unfinished();
       if (reason === null) return;
-      if (awakeMs() > deadline) {
+      if (leftMs() < 0) {
         throw new Failure(
           `${problem} ${reason} after ${timeoutMs / 1000} s.`,
           "Check that each partition has a leader and enough in-sync replicas.",
@@ -361,8 +361,8 @@ export class InProcessCluster implements RunningCluster {
 
   /** Starts a rebalance of a group. Throws a `Failure` if the group has no consumers or no coordinator. */
   async rebalance(groupId: string): Promise<void> {
-    const deadline = awakeMs() + DUE_WORK_TIMEOUT_MS;
-    for (let next = 0; awakeMs() < deadline; next++) {
+    const leftMs = startLimit(DUE_WORK_TIMEOUT_MS);
+    for (let next = 0; leftMs() > 0; next++) {
       this.requireNotStopped();
       const hasGroups = latestImage(this.brokers)?.topics.byName.has(GROUP_COORDINATOR.topic);
       const outcome = hasGroups ? await this.brokers[next % this.brokers.length].rebalance(groupId) : "no-members";
@@ -661,24 +661,4 @@ function buildPlan(
 /** Waits while `condition` is true, but gives up after `MAX_POLLS` polls. */
 async function pollWhile(condition: () => boolean): Promise<void> {
   for (let polls = 0; polls < MAX_POLLS && condition(); polls++) await pause(DUE_WORK_POLL_MS);
-}
-
-/** Runs `work`, and rejects if it takes too long. From then on, `check` throws, so that `work` ends. */
-async function withTimeout(timeoutMs: number, what: string, work: (check: () => void) => Promise<void>): Promise<void> {
-  let timer: ScheduledCall | undefined;
-  let failure: Failure | null = null;
-  const late = new Promise<never>((_, reject) => {
-    timer = afterAwakeMs(timeoutMs, () => {
-      failure = new Failure(`${what} within ${timeoutMs / 1000} s.`, "", ExitCode.notReady);
-      reject(failure);
-    });
-  });
-  const check = (): void => {
-    if (failure !== null) throw failure;
-  };
-  try {
-    await Promise.race([work(check), late]);
-  } finally {
-    timer?.cancel();
-  }
 }

@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync } from "node:fs";
+import { closeSync, openSync, readFileSync, readSync } from "node:fs";
 import { performance } from "./real-time.js";
 import type { LoopUsage } from "./turn-watch.js";
 
@@ -8,6 +8,16 @@ import type { LoopUsage } from "./turn-watch.js";
  */
 const SCHEDSTAT = "/proc/thread-self/schedstat";
 const MAX_SCHEDSTAT_BYTES = 128;
+
+/** Returns how long this thread has waited for a core, in ms; 0 if the system does not report it. */
+export function starvedMs(): number {
+  try {
+    return Number(readFileSync(SCHEDSTAT, "latin1").split(" ")[1]) / 1e6;
+  } catch {
+    // The system is not Linux, or no descriptor is free.
+    return 0;
+  }
+}
 
 /** Available in Node 23.9 and later. */
 interface ThreadCpu {
