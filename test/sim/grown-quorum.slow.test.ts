@@ -346,6 +346,26 @@ test("a voter's backup from before a static quorum was upgraded and replaced a v
   assert.deepEqual(read(cluster), KEYS);
 });
 
+test("a removed voter with a damaged log and its static configs rejoins a quorum that has shrunk to one voter", () => {
+  const cluster = new OperatedCluster().open();
+  cluster.run(5000);
+  const featureUpdates = [{ feature: "kraft.version", maxVersionLevel: 1, upgradeType: 1 }];
+  assert.equal(cluster.request(1, Apis.UpdateFeatures, 2, { timeoutMs: 5000, featureUpdates }).errorCode, 0);
+  for (const id of [2, 3]) {
+    cluster.run(3000);
+    removeController(cluster, id, 1);
+  }
+  cluster.run(3000);
+  stop(cluster, 3);
+  const path = "/data/__cluster_metadata-0/00000000000000000000.log";
+  cluster.prepare(3, ({ disk }) => disk.writeFileAtomicallySync(path, disk.readFile(path).fill(7, 100, 200)));
+  cluster.start(3);
+  cluster.run(10_000);
+  assert.equal(cluster.stopReason(3), null);
+  cluster.untilInSync();
+  assert.equal(votersOf(cluster, 3), "1");
+});
+
 test("new nodes that were formatted as initial voters by mistake do not displace the only voter", () => {
   const cluster = dynamicCluster(3, [1, 2, 3]);
   format(cluster, 1, [1]);

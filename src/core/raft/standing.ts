@@ -390,11 +390,13 @@ export class Standing implements VoterFileOwner {
     if (this.isLogDamaged) return { ...stored, ...standing };
     // Until the node has joined, it has not read the voters in its log.
     if (this.node.isRunning) this.onlyVoterSince = this.aloneSince ?? undefined;
+    const hasReadAll = this.node.isRunning && this.state === "whole";
     const known = Math.max(raftLog.highWatermark, this.file.durable.highWatermark);
     // A loaded log counts as unsynced until it has been synced again, but its promises still hold.
     const promised = Math.min(this.file.durable.endOffset, log.logEndOffset);
     return {
       ...standing,
+      isDynamic: raftLog.history.kraftVersion > 0 || (hasReadAll ? undefined : stored.isDynamic),
       aloneSince: this.onlyVoterSince,
       ...this.describeLog(Math.max(log.flushedOffset, promised)),
       highWatermark: Math.min(known, raftLog.endOffset),

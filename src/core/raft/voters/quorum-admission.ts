@@ -63,7 +63,7 @@ export class QuorumAdmission implements CallHandler<typeof Apis.ApiVersions>, Ti
     const own = config.quorumVoters.find(({ id }) => id === localVoter.id);
     const count = config.quorumVoters.length;
     const problem =
-      own === undefined
+      own === undefined || standing.stored.isDynamic
         ? null
         : (shrunkQuorumProblem(count, standing.stored.voterCount) ?? grownQuorumProblem(count, standing.stored));
     if (problem !== null || own === undefined || !mayBeCopy || incarnationId === undefined || own.port === 0) {

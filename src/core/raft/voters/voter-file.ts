@@ -32,6 +32,8 @@ export interface VoterRecord {
   readonly diskId?: Uuid | undefined;
   /** The disk ids with which other voters have joined, by node id. Absent for earlier releases. */
   readonly directories?: Readonly<Record<number, Uuid>>;
+  /** Whether `voterCount` counts the voters of a dynamic quorum, which a damaged log no longer shows. */
+  readonly isDynamic?: true | undefined;
   /** See `Standing.aloneSince`. Absent unless the node is the only voter. */
   readonly aloneSince?: LogPosition | undefined;
   /** A position in the real quorum's log, if the node has led a history of its own. See `setLoneHistoryAside`. */
