@@ -27,6 +27,8 @@ const DISK_HANG_MS = 6000;
 const SUCCESSION_MS = 6000;
 /** Times after healing by which the survivors have had their chance to elect, in ms. */
 export const ELECTED_MS: readonly number[] = [3000, 6000, 9000, 12_000];
+/** A controller that is elected late fences a dead node only a whole session later, and only then does a wait begin. */
+const FENCED_MS: readonly number[] = [...ELECTED_MS, 15_000, 18_000];
 /** Time in which the others commit records without a stopped replica, or finish their own shutdown, in ms. */
 const STALE_MS = 1000;
 const POLL_INTERVAL_MS = 20;
@@ -103,7 +105,7 @@ export class FaultInjector {
     const { world } = this;
     world.network.restoreAll();
     if (world.nodes.some(({ isDead }) => isDead))
-      for (const ms of ELECTED_MS) world.later(ms * 1000, () => this.endAllowedWait());
+      for (const ms of FENCED_MS) world.later(ms * 1000, () => this.endAllowedWait());
     for (const node of world.nodes) {
       node.disk.behaviour.failOneOf = 0;
       node.disk.behaviour.frozenUntilUs = 0;
