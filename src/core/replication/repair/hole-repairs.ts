@@ -234,9 +234,12 @@ export class HoleRepairs implements TimerTask {
     const isUncommitted =
       partition.isLeader && to > log.highWatermark && answers.some(([, { kind }]) => kind === "lacks");
     if (isUncommitted || ofLeader?.kind === "lacks" || answers.some(([, { kind }]) => kind === "other")) {
-      if (log.damage === null || log.damage.reason === "holes" || from < log.damage.offset) {
+      // What was fetched for this hole so far is discarded, and in a compacted log nothing would show its absence.
+      const start = flaw.holes.find((each) => each.from <= from && from < each.to)?.from ?? from;
+      const offset = Math.min(from, Math.max(start, log.localLogStartOffset));
+      if (log.damage === null || log.damage.reason === "holes" || offset < log.damage.offset) {
         const detail = flaw.holes[0]?.detail ?? segment.path;
-        log.markDamaged({ offset: from, reason: "bad bytes", expectedEnd: log.durableOffset, detail });
+        log.markDamaged({ offset, reason: "bad bytes", expectedEnd: log.durableOffset, detail });
       }
     } else if (isAnswered && !flaw.isIrreparable) {
       const message = 'No replica has an intact copy of some records. "holdfast recover" shows the choices.';
