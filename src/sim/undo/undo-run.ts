@@ -84,10 +84,23 @@ export class UndoRun {
     );
     const watch = (): void => {
       if (this.round !== null) this.round.sawDamage ||= world.nodes.some(({ damaged }) => damaged);
+      this.endAllowedWait();
       world.later(50_000, watch);
     };
     watch();
     world.simulation.runAs(process, () => this.tasks.run(this.run(admin, plain, transactional), () => {}));
+  }
+
+  /** Brings the dead nodes back if a restore waits for their copies. It must then finish. */
+  private endAllowedWait(): void {
+    const { world, round } = this;
+    const dead = world.nodes.filter(({ isDead }) => isDead);
+    if (round === null || !waitsForDeadNode(round.step, dead.length, this.nowMs - world.scenario.chaosToMs)) return;
+    world.count("excused: an undo waited for a dead node");
+    for (const node of dead) {
+      node.isDead = false;
+      world.startNode(node);
+    }
   }
 
   /** Whether the last round is still in progress, and may finish. */
@@ -294,4 +307,12 @@ function* readTopic(client: TaskClient, topic: string, partitions: number): Task
   const reads: FullRead[] = [];
   for (let index = 0; index < partitions; index++) reads.push(yield* readInFull(client, topic, index));
   return reads;
+}
+
+/**
+ * Returns whether a restore may wait in this step. If a topic was deleted while it had no leader, the survivors cannot
+ * show that their copies are complete.
+ */
+export function waitsForDeadNode(step: string, deadNodes: number, healedMs: number): boolean {
+  return deadNodes > 0 && healedMs > AFTERMATH_MS && step.includes("is known to have all acknowledged records");
 }
