@@ -113,11 +113,13 @@ function counterParts(counts: Map<number, number>): WorldParts {
         controllerNode: () => null,
         leaderNode: () => null,
         followerNode: () => null,
+        metadata: { currentVoters: [] },
       }) as unknown as ClusterChecker,
     workload: () =>
       ({
         start() {},
         finish() {},
+        startOthers() {},
         aging: null,
         electPreferred: () => true,
         deleteRecords: () => true,
