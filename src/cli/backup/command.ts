@@ -14,9 +14,13 @@ import {
 } from "../options.js";
 import { idParser } from "../reassignments/topic-reassign.js";
 import { addCommonOptions } from "../with-admin.js";
-import type { CreateOptions, ReadOptions, RemoveOptions, RestoreOptions } from "./actions.js";
-import type { FollowOptions, PromoteOptions, RunOptions } from "./continuous.js";
+import type { CreateOptions } from "./actions.js";
+import type { ReadOptions } from "./chosen.js";
 import { addFormatOptions } from "./node-options.js";
+import type { RemoveOptions } from "./remove.js";
+import type { RestoreOptions } from "./restore.js";
+import type { RunOptions } from "./run.js";
+import type { FollowOptions, PromoteOptions } from "./standby.js";
 
 const MAX_ID = 2147483647;
 const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers", "addScram"];
@@ -26,7 +30,7 @@ export function define(): Command {
     "back up a running cluster into a directory or an S3 bucket, and restore it",
   );
   const actions = () => import("./actions.js");
-  const continuous = () => import("./continuous.js");
+  const standby = () => import("./standby.js");
   const subcommand = (name: string, description: string, help: string): Command =>
     backup
       .command(name)
@@ -91,7 +95,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
           "1h",
         ),
       ),
-  ).action(async (directory: string, options: RunOptions) => (await continuous()).run(directory, options));
+  ).action(async (directory: string, options: RunOptions) => (await import("./run.js")).run(directory, options));
 
   subcommand(
     "list",
@@ -119,7 +123,9 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     .requiredOption("--id <number>", "the backup to remove", wholeNumber("--id", 1, MAX_ID))
     .option("--yes", "do not ask for confirmation")
     .addOption(jsonOption())
-    .action(async (directory: string, options: RemoveOptions) => (await actions()).remove(directory, options));
+    .action(async (directory: string, options: RemoveOptions) =>
+      (await import("./remove.js")).remove(directory, options),
+    );
 
   const restore = subcommand(
     "restore",
@@ -146,7 +152,9 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
   addFormatOptions(restore)
     .addOption(scramOption())
     .addOption(jsonOption())
-    .action(async (directory: string, options: RestoreOptions) => (await actions()).restore(directory, options));
+    .action(async (directory: string, options: RestoreOptions) =>
+      (await import("./restore.js")).restore(directory, options),
+    );
 
   subcommand(
     "follow",
@@ -157,7 +165,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     .option("--set <name=value>", "set one property, overriding the file; repeatable", each(assignment("--set")), [])
     .option("--http <host:port>", "serve the standby's age at /metrics", addresses("--http"))
     .addOption(jsonOption())
-    .action(async (directory: string, options: FollowOptions) => (await continuous()).follow(directory, options));
+    .action(async (directory: string, options: FollowOptions) => (await standby()).follow(directory, options));
 
   const promote = subcommand(
     "promote",
@@ -171,7 +179,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
   addFormatOptions(promote)
     .addOption(scramOption())
     .addOption(jsonOption())
-    .action(async (directory: string, options: PromoteOptions) => (await continuous()).promote(directory, options));
+    .action(async (directory: string, options: PromoteOptions) => (await standby()).promote(directory, options));
   return backup;
 }
 

@@ -1,6 +1,6 @@
 import { flawOf, type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
 import type { Removal } from "../../backup/repository-writer.js";
-import { momentText } from "../../backup/rounds/round.js";
+import { momentText, type Round } from "../../backup/rounds/round.js";
 import { formatBytes } from "../../console/units.js";
 import { countOffsets, offsetsText } from "../../core/base/offset-ranges.js";
 import { nameOf } from "../../core/base/topic-partition.js";
@@ -68,4 +68,12 @@ export function removalText({ reason, backups, objects, bytes }: Removal): strin
       : `backup ${backups[0]}`;
   if (reason !== "request" && objects === 0) return `Removed ${what}. Files that no other backup needs go in a day.`;
   return `Removed ${what}, and ${files} that no other backup needed.`;
+}
+
+export function promotedText({ takenAt, restoredClusterId }: Pick<Manifest, "takenAt" | "restoredClusterId">): string {
+  return `The moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`;
+}
+
+export function roundSummary({ number, takenAt, flaw }: Pick<Round, "number" | "takenAt" | "flaw">): object {
+  return { round: number, takenAt, incomplete: flaw };
 }

@@ -4,9 +4,8 @@ import { parseBootstrapServers } from "../../admin/client/addresses.js";
 import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import { Repository } from "../../backup/repository.js";
 import { asDiskFailure, filePorts, layoutOf, restrict, withEmptyDirectories } from "../../backup/restore.js";
-import { momentText, type Round } from "../../backup/rounds/round.js";
+import { momentText } from "../../backup/rounds/round.js";
 import { RoundStore } from "../../backup/rounds/round-store.js";
-import { ROUND_PATIENCE_MS, runBackup } from "../../backup/rounds/run.js";
 import { Service } from "../../backup/service.js";
 import { directoriesOf } from "../../backup/staging/staged-node.js";
 import { followBackup } from "../../backup/standby/follow.js";
@@ -22,21 +21,11 @@ import { parseScramArguments } from "../../runtime/process/scram-arguments.js";
 import { wallMs } from "../../runtime/time/real-time.js";
 import { note, print, printJson } from "../output/output.js";
 import { HOLD_SET } from "../retention/notices.js";
-import { type CommonOptions, withAdmin } from "../with-admin.js";
+import { NOMINAL_MEMORY_BYTES, untilSignal } from "./long-running.js";
 import { openStore } from "./open-store.js";
 import { progress } from "./progress.js";
-import { warnOfGaps } from "./report.js";
-import { chooseSource, type SourceOptions } from "./source.js";
+import { roundSummary, warnOfGaps } from "./report.js";
 import { asUsage, namesNode, type TargetOptions } from "./target.js";
-
-/** `run` and `follow` keep as little garbage as a node with this memory limit, and then stay below half of it. */
-const NOMINAL_MEMORY_BYTES = 512 * 2 ** 20;
-
-export interface RunOptions extends CommonOptions, SourceOptions {
-  readonly every: number;
-  readonly baseEvery: number;
-  readonly keepFor?: number;
-}
 
 export interface FollowOptions extends TargetOptions {
   readonly http?: string;
@@ -48,39 +37,6 @@ export interface PromoteOptions extends TargetOptions {
   readonly allowIncomplete?: boolean;
   readonly force?: boolean;
   readonly json?: boolean;
-}
-
-export async function run(place: string, options: RunOptions): Promise<void> {
-  limitGarbage(NOMINAL_MEMORY_BYTES);
-  const store = await openStore(place);
-  const service = untilSignal();
-  let isFirst = true;
-  let completeMs = 0;
-  const copied = progress("Copied", () => isFirst);
-  const onRound = (round: Round): void => {
-    if (options.json) printJson(roundSummary(round));
-    else if (isFirst) print(`Backing up into ${store.location}, from ${momentText(round.takenAt)} on.`);
-    if (isFirst) warnOfGaps(round);
-    if (round.flaw === null) completeMs = round.takenAt;
-    isFirst = false;
-  };
-  const times = {
-    intervalMs: options.every,
-    baseIntervalMs: options.baseEvery,
-    keepMs: options.keepFor ?? Number.POSITIVE_INFINITY,
-  };
-  const { takenAt, flaw } = await withAdmin(options, (admin) =>
-    withAdmin(options, async (baseAdmin) => {
-      const source = await chooseSource(admin, options, ROUND_PATIENCE_MS);
-      return runBackup({ admin, baseAdmin, source, store, service, ...times, onRound, onProgress: copied });
-    }),
-  ).catch((error: unknown) => {
-    if (completeMs > 0) note(`The last complete moment is ${momentText(completeMs)}.`);
-    throw error;
-  });
-  if (flaw !== null)
-    throw new Failure(`Stopped. The last moment, ${momentText(takenAt)}, is incomplete, because ${flaw}.`);
-  if (!options.json) print(`Stopped. The last moment, ${momentText(takenAt)}, is complete.`);
 }
 
 export async function follow(place: string, options: FollowOptions): Promise<void> {
@@ -140,17 +96,6 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
   if (round.flaw !== null) note(`The moment may lack records and split transactions, because ${round.flaw}.`);
   warnOfGaps(round);
   note(HOLD_SET);
-}
-
-function roundSummary({ number, takenAt, flaw }: Pick<Round, "number" | "takenAt" | "flaw">): object {
-  return { round: number, takenAt, incomplete: flaw };
-}
-
-/** A second signal ends the process immediately. */
-function untilSignal(): Service {
-  const service = new Service(THIS_PROCESS, note);
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => service.stop());
-  return service;
 }
 
 function nodeOf(options: TargetOptions): NodeConfig {

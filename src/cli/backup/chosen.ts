@@ -1,0 +1,35 @@
+import type { Backup } from "../../backup/backup.js";
+import { Damage, Repository } from "../../backup/repository.js";
+import { type Choice, openChosen } from "../../backup/rounds/choice.js";
+import { Timeline } from "../../backup/rounds/timeline.js";
+import { Failure } from "../../runtime/failure.js";
+import { openStore } from "./open-store.js";
+import { progress } from "./progress.js";
+
+export interface ReadOptions extends Choice {
+  readonly json?: boolean;
+}
+
+/** Opens the chosen backup or moment for `read`, and explains what is missing or damaged. */
+export async function withChosen<R>(
+  timeline: Timeline,
+  choice: Choice,
+  verb: string,
+  read: (backup: Backup) => Promise<R>,
+): Promise<R> {
+  let id: number | null = null;
+  try {
+    const backup = await openChosen(timeline, choice);
+    backup.onProgress = progress(verb);
+    id = backup.manifest.id;
+    return await read(backup);
+  } catch (error) {
+    if (error instanceof Damage && id !== null && !(await timeline.rounds.repository.ids()).includes(id))
+      throw new Failure(`Backup ${id} was removed while it was read.`, "Choose a newer one.");
+    throw await timeline.explain(error);
+  }
+}
+
+export async function timelineOf(directory: string): Promise<Timeline> {
+  return Timeline.read(await Repository.open(await openStore(directory)));
+}

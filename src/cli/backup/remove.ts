@@ -1,0 +1,33 @@
+import { Repository } from "../../backup/repository.js";
+import { removeBackup } from "../../backup/repository-writer.js";
+import { confirmPlan } from "../confirm.js";
+import { print, printJson } from "../output/output.js";
+import { openStore } from "./open-store.js";
+import { describe, removalText } from "./report.js";
+
+export interface RemoveOptions {
+  readonly id: number;
+  readonly yes?: boolean;
+  readonly json?: boolean;
+}
+
+export async function remove(directory: string, options: RemoveOptions): Promise<void> {
+  const { id } = options;
+  const repository = await Repository.open(await openStore(directory));
+  const ids = await repository.requireId(id);
+  const manifest = await repository.manifest(id);
+  const lines = [`This removes ${manifest === null ? `backup ${id}, whose manifest is damaged` : describe(manifest)}.`];
+  if (manifest?.isBase) lines.push("The moments from then until the next base go with it.");
+  if (ids.length === 1) lines.push("It is the only backup.");
+  const newest = await repository.manifest(ids[ids.length - 1]);
+  const loss = newest?.losses?.find((each) => each.id === id);
+  if (loss !== undefined) lines.push(`Later backups lack ${loss.what}. --keep will then remove the earlier ones.`);
+  const deletion = newest?.deletions?.find((each) => each.id === id);
+  if (deletion !== undefined) lines.push(`It is the last backup with ${deletion.what}.`);
+  const plan = lines.join(" ");
+  if (!options.json) print(plan);
+  await confirmPlan(plan, options);
+  const removal = await removeBackup(repository, id);
+  if (options.json) printJson({ removed: removal.backups, freedBytes: removal.bytes });
+  else print(removalText(removal) ?? "");
+}
