@@ -19,7 +19,9 @@ export class Transactions implements Coordinator {
   readonly coordinator: TransactionCoordinator;
   readonly verifier: Verifier;
   readonly markers: PartitionMarkers;
-  private readonly links: BrokerLinks;
+  private readonly verifierLinks: BrokerLinks;
+  /** A verification waits for the markers of the previous transaction, so these must not queue behind one. */
+  private readonly markerLinks: BrokerLinks;
 
   constructor(
     ports: Ports,
@@ -31,11 +33,19 @@ export class Transactions implements Coordinator {
   ) {
     const { nodeId, interBrokerListenerName: listener } = config;
     const requestTimeoutMs = config.number("request.timeout.ms");
-    this.links = new BrokerLinks(ports, { clientId: String(nodeId), listener, requestTimeoutMs });
+    const options = { clientId: String(nodeId), listener, requestTimeoutMs };
+    this.verifierLinks = new BrokerLinks(ports, options);
+    this.markerLinks = new BrokerLinks(ports, options);
     this.markers = new PartitionMarkers(ports, replicas, groups, requestTimeoutMs);
-    const parts = { logs: replicas.coordinatorPort, links: this.links, writer: this.markers, producerIds, events };
+    const parts = {
+      logs: replicas.coordinatorPort,
+      links: this.markerLinks,
+      writer: this.markers,
+      producerIds,
+      events,
+    };
     this.coordinator = new TransactionCoordinator(ports, config, parts);
-    this.verifier = new Verifier(ports, nodeId, this.links, this.coordinator);
+    this.verifier = new Verifier(ports, nodeId, this.verifierLinks, this.coordinator);
   }
 
   start(image: MetadataImage): void {
@@ -44,10 +54,12 @@ export class Transactions implements Coordinator {
 
   stop(): void {
     this.coordinator.stop();
-    this.links.close();
+    this.verifierLinks.close();
+    this.markerLinks.close();
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
     this.coordinator.onMetadata(delta, image);
+    for (const brokerId of delta.brokersChanged) this.verifierLinks.closeIfGone(brokerId, image);
   }
 }
