@@ -15,7 +15,8 @@ import { History } from "./history.js";
 import { inParallel } from "./parallel.js";
 import { type Removal, RepositoryWriter } from "./repository-writer.js";
 import { requireRestorable } from "./restored-records.js";
-import type { BackupStore } from "./store.js";
+import { unrecordedText } from "./room.js";
+import { type BackupStore, PlaceFull } from "./store.js";
 
 const MAX_PASSES = 20;
 /** Pause before the third pass, in ms. Later pauses are multiples of it. */
@@ -62,7 +63,9 @@ export async function createBackup(
     const unused = { kind: "unused", nowMs: cut.earliestMs } as const;
     // A backup that is refused must not claim the store for its cluster.
     requireRestorable(cut.image);
-    return await RepositoryWriter.use(store, cut.clusterId, async (writer) => {
+    const { keep } = options;
+    const rotation = keep === undefined ? unused : ({ ...unused, kind: "rotation", keep } as const);
+    const attempt = async (writer: RepositoryWriter): Promise<CreatedBackup> => {
       const history = await History.read(writer.repository);
       await history.requireSameCluster(cut);
       const add = (): ReturnType<typeof addBackup> => addBackup(admin, writer, history, cut, { ...options, source });
@@ -73,10 +76,18 @@ export async function createBackup(
         await writer.remove(unused);
         throw error;
       });
-      const { keep } = options;
-      const after = await writer.remove(keep === undefined ? unused : { ...unused, kind: "rotation", keep });
-      return { ...created, removals: [before, after] };
-    });
+      return { ...created, removals: [before, await writer.remove(rotation)] };
+    };
+    return await RepositoryWriter.use(store, cut.clusterId, (writer) =>
+      attempt(writer).catch(async (error: unknown) => {
+        if (!(error instanceof PlaceFull) || options.isBase) throw error;
+        const room = await writer.remove({ ...rotation, isFull: true });
+        if (room.isUnrecorded) throw new PlaceFull(error.message, unrecordedText(room));
+        if (room.objects + room.backups.length === 0) throw error;
+        const created = await attempt(writer);
+        return { ...created, removals: [room, ...created.removals] };
+      }),
+    );
   } finally {
     await unlock();
   }

@@ -4,6 +4,7 @@ import { readdir, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { asFailure } from "../cluster/system-failure.js";
+import { isOutOfSpace } from "../core/base/system-error.js";
 import type { DiskLock } from "../core/ports/index.js";
 import { lockDirectory } from "../runtime/disk/directory-lock.js";
 import { makeDirectoriesDurably } from "../runtime/disk/durable-files.js";
@@ -11,7 +12,7 @@ import { Failure, messageOf } from "../runtime/failure.js";
 import { DirectoryObjects } from "../runtime/objects/directory-objects.js";
 import { clearInterval, setInterval } from "../runtime/time/real-time.js";
 import { ObjectBackups } from "./object-backups.js";
-import { LEASE_MS, LEASE_PREFIX, STAMP } from "./store.js";
+import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, STAMP } from "./store.js";
 
 const NETWORK_NAMESPACE = "/proc/self/ns/net";
 
@@ -56,9 +57,10 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
       await rm(own, { force: true }).finally(() => lock.release());
     };
     try {
-      await renew();
+      // On a full disk, the lease is empty or missing. The lock's file has just been written too.
+      await fits(this.at("", renew));
       // Both times come from the file system, so the machines' clocks need not agree.
-      const expiredMs = statSync(own).mtimeMs - LEASE_MS;
+      const expiredMs = statSync(existsSync(own) ? own : join(this.location, ".lock")).mtimeMs - LEASE_MS;
       for (const name of await readdir(this.location)) {
         const path = join(this.location, name);
         if (!name.startsWith(LEASE_PREFIX) || path === own) continue;
@@ -89,6 +91,7 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
   protected explain(error: unknown, name: string): Failure {
     const path = join(this.location, name);
     const known = asFailure(error, path);
-    return known instanceof Failure ? known : new Failure(`${path} cannot be used: ${messageOf(error)}.`);
+    if (!(known instanceof Failure)) return new Failure(`${path} cannot be used: ${messageOf(error)}.`);
+    return isOutOfSpace(error) ? new PlaceFull(known.message, `${known.advice} ${FULL_ADVICE}`) : known;
   }
 }

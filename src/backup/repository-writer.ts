@@ -8,7 +8,7 @@ import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BAC
 import { expiryScope, unusedRounds } from "./rounds/expiry.js";
 import { chainName } from "./rounds/round.js";
 import { Timeline } from "./rounds/timeline.js";
-import { type BackupStore, OBJECTS, STAMP } from "./store.js";
+import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, STAMP } from "./store.js";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
 const WRITER = ".latest-writer";
@@ -19,15 +19,21 @@ const RETIRED = "retired";
 /** Time for which those objects stay, because a restore may still be reading them, in ms. */
 export const GRACE_MS = 86_400_000;
 
-export type RemovalReason =
-  /** `--keep` allows it. */
+export type RemovalReason = {
+  /** Whether a write has found the place full. No objects then stay for a restore that may be reading them. */
+  readonly isFull?: boolean;
+  /** The backups that the caller has already removed, while the place was too full to record that. */
+  readonly unrecorded?: readonly number[];
+} & /** `--keep` allows it. */
+(
   | { readonly kind: "rotation"; readonly keep: number; readonly nowMs: number }
   /** `--keep-for` allows it. */
   | { readonly kind: "expiry"; readonly keepMs: number; readonly nowMs: number }
   /** The user has named the backup, and gets all unused space back immediately. */
   | { readonly kind: "request"; readonly id: number }
   /** No backup needs the objects. */
-  | { readonly kind: "unused"; readonly nowMs: number };
+  | { readonly kind: "unused"; readonly nowMs: number }
+);
 
 export interface Removal {
   readonly reason: RemovalReason["kind"];
@@ -38,6 +44,8 @@ export interface Removal {
   readonly bytes: number;
   /** The backups that a rotation had to keep. */
   readonly kept: readonly Kept[];
+  /** Present if the place is still too full to record the removal. The backups count as missing until it is repeated. */
+  readonly isUnrecorded?: true;
 }
 
 /** Makes all changes to a repository, except for adding rounds. */
@@ -45,6 +53,8 @@ export class RepositoryWriter {
   readonly repository: Repository;
   private readonly store: BackupStore;
   private readonly name = randomUUID();
+  /** Null if the place has this writer's name. Otherwise it was full, and this is the id of the next backup. */
+  private unnamedBefore: number | null = null;
 
   private constructor(repository: Repository) {
     this.repository = repository;
@@ -60,7 +70,7 @@ export class RepositoryWriter {
     if ((await store.get(STAMP)) === null) await store.put(STAMP, Buffer.from(`${stampOf(clusterId)}\n`));
     const writer = new RepositoryWriter(await Repository.open(store));
     requireOwner(writer.repository, clusterId);
-    await store.put(WRITER, Buffer.from(writer.name));
+    await writer.becomeLatest();
     try {
       return await work(writer);
     } finally {
@@ -80,6 +90,7 @@ export class RepositoryWriter {
 
   /** Stores an object. An existing copy is replaced, because it may be damaged. */
   async write(bytes: Uint8Array): Promise<StoredObject> {
+    if (this.unnamedBefore !== null) throw new PlaceFull(`${this.store.location} is full.`, FULL_ADVICE);
     const object = { sha256: sha256Of(bytes), bytes: bytes.length };
     await this.store.put(objectName(object), bytes);
     return object;
@@ -99,13 +110,13 @@ export class RepositoryWriter {
 
   /**
    * Removes the backups that `reason` allows, and the objects that no other backup needs. No other code removes either.
-   * While a manifest is damaged or missing, its objects are unknown, so all objects stay.
+   * While a manifest is damaged or missing, its objects are unknown, so all objects stay. It needs no free space.
    */
   async remove(reason: RemovalReason): Promise<Removal> {
     const { repository, store } = this;
     // The objects are listed first, so that the manifests of all that are in use can be read afterwards.
     const sizes = await store.list(OBJECTS);
-    const ids = await repository.ids();
+    const ids = (await repository.ids()).filter((id) => !reason.unrecorded?.includes(id));
     const timeline = await Timeline.read(repository);
     const newestBase = timeline.head.round?.chain.base ?? 0;
     let plan: Pick<Removal, "backups" | "kept"> = { backups: reason.kind === "request" ? [reason.id] : [], kept: [] };
@@ -123,16 +134,18 @@ export class RepositoryWriter {
     for (const id of remaining.toReversed()) {
       if (unused.size === 0) break;
       const manifest = await repository.manifest(id);
-      if (manifest === null) unused.clear();
-      else for (const object of objectsOf(manifest)) unused.delete(objectName(object));
+      if (manifest !== null) for (const object of objectsOf(manifest)) unused.delete(objectName(object));
+      else if (reason.kind !== "request" || id === newestBase || !(await this.mayBeUnrecorded(id, ids))) unused.clear();
     }
-    const { spared, expired } = await this.retired(reason.kind === "request" ? Number.POSITIVE_INFINITY : reason.nowMs);
+    const graceFromMs = reason.kind === "request" || reason.isFull ? Number.POSITIVE_INFINITY : reason.nowMs;
+    const { spared, expired } = await this.retired(graceFromMs);
+    let isRecorded = !reason.unrecorded?.length;
     if (backups.length > 0) {
       assert(reason.kind === "request" || remaining.length > 0, "only a request may remove the last backup");
       await this.requireLatest();
-      if (reason.kind !== "request")
-        for (const name of await this.retire(backups, unused, reason.nowMs)) spared.add(name);
-      await this.record(remaining);
+      if (Number.isFinite(graceFromMs) && !(await fits(this.retire(backups, unused, graceFromMs, spared))))
+        return this.remove({ ...reason, isFull: true });
+      isRecorded = await fits(this.record(remaining));
       await store.remove(backups.map(manifestName));
     }
     for (const name of spared) unused.delete(name);
@@ -144,7 +157,24 @@ export class RepositoryWriter {
     await this.removeObjects([...unused.keys()]);
     await this.removeObjects([...chains.map(({ base }) => chainName(base)), ...expired]);
     const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
-    return { reason: reason.kind, backups, objects: unused.size, bytes, kept };
+    if (this.unnamedBefore !== null || !isRecorded) {
+      await this.requireLatest();
+      isRecorded ||= await fits(this.record(remaining));
+      await this.becomeLatest();
+    }
+    return {
+      reason: reason.kind,
+      backups,
+      objects: unused.size,
+      bytes,
+      kept,
+      ...(!isRecorded && { isUnrecorded: true }),
+    };
+  }
+
+  /** Returns whether a backup looks like one whose removal this full place could not record. */
+  private async mayBeUnrecorded(id: number, ids: readonly number[]): Promise<boolean> {
+    return this.unnamedBefore !== null && id !== ids.at(-1) && (await this.store.get(manifestName(id))) === null;
   }
 
   private async removeObjects(names: readonly string[]): Promise<void> {
@@ -158,12 +188,13 @@ export class RepositoryWriter {
     });
   }
 
-  /** Lists the objects that only these backups need, and returns their names. */
+  /** Lists the objects that only these backups need, and adds their names to `spared`. */
   private async retire(
     ids: readonly number[],
     unused: ReadonlyMap<string, number>,
     nowMs: number,
-  ): Promise<Set<string>> {
+    spared: Set<string>,
+  ): Promise<void> {
     const names = new Set<string>();
     for (const id of ids) {
       const manifest = await this.repository.choose(id);
@@ -173,7 +204,7 @@ export class RepositoryWriter {
     }
     if (names.size > 0)
       await this.store.put(`${RETIRED}/${Math.round(nowMs)}-${ids[0]}.txt`, Buffer.from([...names].join("\n")));
-    return names;
+    for (const name of names) spared.add(name);
   }
 
   /** Returns the retired objects that must stay, and the lists whose time is over. */
@@ -235,8 +266,21 @@ export class RepositoryWriter {
     return this.store.put(STAMP, Buffer.from(`${stampOf(this.repository.clusterId, ids)}\n`));
   }
 
+  /** Stores this writer's name. If that does not fit, removing the previous name stops its writer just as well. */
+  private async becomeLatest(): Promise<void> {
+    const { store, repository } = this;
+    this.unnamedBefore = null;
+    if (await fits(store.put(WRITER, Buffer.from(this.name)))) return;
+    await store.remove([WRITER]);
+    this.unnamedBefore = ((await repository.ids()).at(-1) ?? 0) + 1;
+  }
+
   private async isLatest(): Promise<boolean> {
-    return Buffer.from((await this.store.get(WRITER)) ?? []).toString() === this.name;
+    const { store, unnamedBefore } = this;
+    const name = await store.get(WRITER);
+    if (unnamedBefore === null) return Buffer.from(name ?? []).toString() === this.name;
+    // A writer that has come and gone has left no name, but a backup.
+    return name === null && (await store.get(manifestName(unnamedBefore))) === null;
   }
 
   private async requireLatest(): Promise<void> {

@@ -5,7 +5,7 @@ import { S3Error } from "../runtime/objects/s3-errors.js";
 import { S3Objects } from "../runtime/objects/s3-objects.js";
 import { clearInterval, setInterval } from "../runtime/time/real-time.js";
 import { ObjectBackups, PLAIN_NAME } from "./object-backups.js";
-import { LEASE_MS, LEASE_PREFIX, STAMP } from "./store.js";
+import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, STAMP } from "./store.js";
 
 /** Keeps backups under a prefix of an S3 bucket, in the same layout as in a directory. */
 export class S3Store extends ObjectBackups<S3Objects> {
@@ -20,7 +20,8 @@ export class S3Store extends ObjectBackups<S3Objects> {
     await this.requireOwnPrefix();
     const id = randomUUID();
     const renew = (): Promise<void> => this.put(LEASE_PREFIX + id, new Uint8Array(0));
-    await renew();
+    // A full bucket may refuse even an empty object, and must still be freed.
+    await fits(renew());
     let renewal = Promise.resolve();
     // If the bucket fails, the backup's own requests report it.
     const timer = setInterval(() => {
@@ -56,7 +57,9 @@ export class S3Store extends ObjectBackups<S3Objects> {
     const { client, prefix } = this.objects;
     const leases = await this.at("", () => client.list(prefix + LEASE_PREFIX));
     // All times come from the server, so the machines' clocks need not agree.
-    const expiredMs = (leases.find(({ name }) => name === id)?.modifiedMs ?? 0) - LEASE_MS;
+    const nowMs =
+      leases.find(({ name }) => name === id)?.modifiedMs ?? (await this.at("", () => client.timeMs(prefix)));
+    const expiredMs = nowMs - LEASE_MS;
     const others = leases.filter(({ name }) => name !== id && PLAIN_NAME.test(name));
     if (others.some(({ modifiedMs }) => modifiedMs > expiredMs))
       throw new Failure(`Another backup is writing to ${this.location}.`, "If it was killed, try again in a minute.");
@@ -64,6 +67,8 @@ export class S3Store extends ObjectBackups<S3Objects> {
   }
 
   protected explain(error: unknown): Failure {
+    if (error instanceof S3Error && error.isFull)
+      return new PlaceFull(`${this.location} is full: ${error.message}.`, `${error.advice}. ${FULL_ADVICE}`);
     const advice = error instanceof S3Error ? `${error.advice}.` : "";
     return new Failure(`${this.location} cannot be used: ${messageOf(error)}.`, advice);
   }

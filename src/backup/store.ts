@@ -1,6 +1,9 @@
+import { Failure } from "../runtime/failure.js";
+
 /**
  * The place where backups are kept. It holds objects of a few megabytes, which are written once and
  * read whole. Names are relative paths with slashes. The methods throw a `Failure` if the place fails.
+ * Only `put` and `putNew` need space, and throw `PlaceFull` without it.
  */
 export interface BackupStore {
   /** The place, for messages. */
@@ -20,6 +23,22 @@ export interface BackupStore {
   remove(names: readonly string[]): Promise<void>;
   /** Prepares the place for writing, and excludes other writers until the returned function is called. */
   lock(): Promise<() => Promise<void>>;
+}
+
+/** Thrown if a disk is full, or a quota is used up. */
+export class PlaceFull extends Failure {}
+
+export const FULL_ADVICE = "`holdfast backup remove` frees the space of an old backup.";
+
+/** Waits for a write, and returns false if the place was too full for it. */
+export async function fits(write: Promise<unknown>): Promise<boolean> {
+  try {
+    await write;
+    return true;
+  } catch (error) {
+    if (error instanceof PlaceFull) return false;
+    throw error;
+  }
 }
 
 export const MANIFESTS = "backups";

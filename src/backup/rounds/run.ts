@@ -3,14 +3,15 @@ import type { Admin } from "../../admin/admin.js";
 import { reportBackup } from "../../admin/backup/backup-report.js";
 import type { CutSource } from "../../admin/backup/cut.js";
 import { lacks } from "../../admin/backup/manifest.js";
-import { counted, formatBytes } from "../../core/base/text.js";
+import { formatBytes } from "../../core/base/text.js";
 import { Failure } from "../../runtime/failure.js";
 import { createBackup } from "../create.js";
 import { Repository } from "../repository.js";
 import { RepositoryWriter, requireOwner } from "../repository-writer.js";
 import { requireRestorable } from "../restored-records.js";
+import { Room } from "../room.js";
 import type { Service } from "../service.js";
-import { type BackupStore, STAMP } from "../store.js";
+import { type BackupStore, PlaceFull, STAMP } from "../store.js";
 import type { NewBase } from "./rebase.js";
 import { momentText, type Round } from "./round.js";
 import { BackupEnded, RoundWriter } from "./round-writer.js";
@@ -47,6 +48,7 @@ export async function runBackup(options: RunOptions): Promise<Round> {
   if ((await store.get(STAMP)) === null) await RepositoryWriter.locked(store, clusterId, async () => undefined);
   const repository = await Repository.open(store);
   requireOwner(repository, clusterId);
+  const room = new Room(options, clusterId);
   const persist = async <R>(operation: () => Promise<R>): Promise<R> => {
     for (; ; await service.pause(RETRY_MS)) {
       try {
@@ -54,16 +56,19 @@ export async function runBackup(options: RunOptions): Promise<Round> {
       } catch (error) {
         if (!(error instanceof Failure) || error instanceof BackupEnded || service.isStopping) throw error;
         service.warn("round", error);
+        if (error instanceof PlaceFull) await room.free();
       }
     }
   };
   const writer = await RoundWriter.resume({ ...options, persist, warn: service.say }, await Timeline.read(repository));
-  return new Run(options, writer).run();
+  await room.reserve();
+  return new Run(options, writer, room).run();
 }
 
 class Run {
   private readonly options: RunOptions;
   private readonly writer: RoundWriter;
+  private readonly room: Room;
   /** The base or removal, and the report, that are running next to the rounds. */
   private readonly jobs = new Map<"base" | "report", Promise<void>>();
   /** The errors of jobs that end the run. */
@@ -73,10 +78,11 @@ class Run {
   private baseRetryMs = FIRST_BASE_RETRY_MS;
   private reportDueMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: RunOptions, writer: RoundWriter) {
+  constructor(options: RunOptions, writer: RoundWriter, room: Room) {
     const { service, baseIntervalMs } = options;
     this.options = options;
     this.writer = writer;
+    this.room = room;
     const ageMs = writer.base === null ? baseIntervalMs : Math.max(0, service.time.wallMs() - writer.base.takenAt);
     this.baseDueMs = service.monotonicMs() + baseIntervalMs - ageMs;
   }
@@ -177,19 +183,16 @@ class Run {
         throw new Failure(`Backup ${manifest.id} cannot be a base, because remote records could not be read.`);
       service.say(`Created backup ${manifest.id} as a new base. Copied ${formatBytes(copiedBytes)} of records.`);
       [this.fresh, this.baseRetryMs, pauseMs] = [{ manifest, cut, fromRound }, FIRST_BASE_RETRY_MS, baseIntervalMs];
+    } catch (error) {
+      if (error instanceof PlaceFull) await this.room.free();
+      throw error;
     } finally {
       this.baseDueMs = service.monotonicMs() + pauseMs;
     }
   }
 
   private async removeExpired(): Promise<void> {
-    const { store, keepMs, service } = this.options;
     const { cut } = this.writer;
-    if (cut === null) return;
-    const reason = { kind: "expiry", keepMs, nowMs: cut.earliestMs } as const;
-    const { backups, kept } = await RepositoryWriter.locked(store, cut.clusterId, (writer) => writer.remove(reason));
-    if (backups.length > 0)
-      service.say(`Removed the moments of ${counted(backups.length, "base")} (${backups.join(", ")}).`);
-    if (kept.length > 0) service.warn("kept", [...new Set(kept.map(({ detail }) => detail))].join(" "));
+    if (cut !== null) await this.room.removeExpired(cut.earliestMs);
   }
 }

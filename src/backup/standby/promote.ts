@@ -5,6 +5,7 @@ import type { InitialVoters } from "../../core/server/format.js";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
 import { Failure } from "../../runtime/failure.js";
 import { Damage } from "../repository.js";
+import { withReserve } from "../room.js";
 import { type Choice, chosenRound, incompleteMoment, noMoment } from "../rounds/choice.js";
 import { type EndMark, momentText, type Round, type Stored, seal } from "../rounds/round.js";
 import { Timeline } from "../rounds/timeline.js";
@@ -148,7 +149,7 @@ async function endBackup(standby: Standby, first: Timeline, options: PromoteOpti
       round: round.number,
       restoredClusterId: newUuid(),
     };
-    await rounds.append(number, seal(mark));
+    await withReserve(rounds.repository.store, () => rounds.append(number, seal(mark)));
     const found = await rounds.find(number);
     if (found instanceof Damage) throw found;
     if (found.kind === "end") return found;

@@ -1,7 +1,8 @@
 import { Repository } from "../../backup/repository.js";
 import { removeBackup } from "../../backup/repository-writer.js";
+import { unrecordedText } from "../../backup/room.js";
 import { confirmPlan } from "../confirm.js";
-import { print, printJson } from "../output/output.js";
+import { note, print, printJson } from "../output/output.js";
 import { openStore } from "./open-store.js";
 import { describe, removalText } from "./report.js";
 
@@ -30,4 +31,5 @@ export async function remove(directory: string, options: RemoveOptions): Promise
   const removal = await removeBackup(repository, id);
   if (options.json) printJson({ removed: removal.backups, freedBytes: removal.bytes });
   else print(removalText(removal) ?? "");
+  if (removal.isUnrecorded) note(unrecordedText(removal));
 }

@@ -56,6 +56,11 @@ export function explainSystemError(code: string | undefined, path: string): Expl
   return code !== undefined && Object.hasOwn(EXPLANATIONS, code) ? EXPLANATIONS[code](path) : null;
 }
 
+/** Returns whether an error of the system means that a disk is full, or a quota is used up. */
+export function isOutOfSpace(error: unknown): boolean {
+  return ["ENOSPC", "EDQUOT"].includes((error as { code?: string } | null)?.code ?? "");
+}
+
 /** Returns a description of a disk error: the problem, the system's own message, and the remedy. */
 export function describeDiskError(error: { code: string; path: string; message: string }): string {
   const { code, path, message } = error;

@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import { createServer, type Server } from "node:net";
+import { isOutOfSpace } from "../../core/base/system-error.js";
 import { DiskError, type DiskLock } from "../../core/ports/index.js";
 import { diskError, withDiskErrors } from "./disk-error.js";
 import { tryLockFile } from "./file-lock.js";
@@ -72,7 +73,12 @@ function closeLockFile(fd: number): void {
 
 function writeOwner(fd: number): void {
   fs.ftruncateSync(fd);
-  fs.writeSync(fd, `${process.pid}\n`, 0);
+  try {
+    fs.writeSync(fd, `${process.pid}\n`, 0);
+  } catch (error) {
+    // The lock works without the id, and freeing a full directory needs the lock.
+    if (!isOutOfSpace(error)) throw error;
+  }
 }
 
 /**

@@ -130,6 +130,15 @@ export class S3Client {
     await this.call({ method: "DELETE", key }, readEtag).catch(ignoreMissing);
   }
 
+  /** Returns the server's time, in ms since 1970; 0 if it does not say. It needs only the right to list `prefix`. */
+  timeMs(prefix: string): Promise<number> {
+    const query = { "list-type": "2", "max-keys": "1", prefix };
+    return this.call({ method: "GET", key: "", query }, async (response, what) => {
+      await readPage(response, what);
+      return Date.parse(response.headers.date ?? "") || 0;
+    });
+  }
+
   /** Lists all objects whose keys start with `prefix`, or at least the first `limit`. Never returns fewer. */
   async list(prefix: string, limit = Number.POSITIVE_INFINITY): Promise<ListedObject[]> {
     const found = new Map<string, ListedObject>();

@@ -13,6 +13,7 @@ const MAX_MESSAGE_LENGTH = 300;
 
 interface Details {
   readonly isTransient: boolean;
+  readonly isFull?: boolean;
   readonly status?: number;
   readonly code?: string;
   readonly retryAfterMs?: number;
@@ -23,6 +24,8 @@ export class S3Error extends Error {
   readonly advice: string;
   /** Whether the request may succeed if it is sent again. */
   readonly isTransient: boolean;
+  /** Whether the server is out of space, or the bucket or user is over a quota. */
+  readonly isFull: boolean;
   /** Status of the response; 0 if the error is not a response. */
   readonly status: number;
   /** S3's name of the error, such as NoSuchKey; empty if the response has none. */
@@ -30,8 +33,10 @@ export class S3Error extends Error {
   /** Delay that the server has requested, in ms. */
   readonly retryAfterMs: number;
 
-  constructor(message: string, advice: string, { isTransient, status = 0, code = "", retryAfterMs = 0 }: Details) {
+  constructor(message: string, advice: string, details: Details) {
     super(message);
+    const { isTransient, isFull = false, status = 0, code = "", retryAfterMs = 0 } = details;
+    this.isFull = isFull;
     this.advice = advice;
     this.isTransient = isTransient;
     this.status = status;
@@ -72,12 +77,21 @@ export function responseError(what: string, response: ErrorResponse, settings: S
   const { status, headers, body } = response;
   const code = /^[\w.]{1,80}$/.exec(textOf(body, "Code"))?.[0] ?? "";
   const text = quoted(textOf(body, "Message"));
+  const isFull = meansFull(response, `${code} ${text}`);
   const isTransient =
-    (status >= 500 && status !== 501) || [408, 429].includes(status) || TRANSIENT_CODES.includes(code);
+    !isFull && ((status >= 500 && status !== 501) || [408, 429].includes(status) || TRANSIENT_CODES.includes(code));
   const message = `${what} failed with status ${status} ${code}`.trim() + (text === "" ? "" : ` (${text})`);
   const retryAfterMs = Number(/^\d+$/.exec(headers["retry-after"] ?? "")?.[0] ?? 0) * 1000;
-  const advice = credentialAdvice(code, settings) ?? adviceFor(code, response, settings, isTransient);
-  return new S3Error(message, advice, { isTransient, status, code, retryAfterMs });
+  const advice = isFull
+    ? "The server is out of space, or a quota is used up"
+    : (credentialAdvice(code, settings) ?? adviceFor(code, response, settings, isTransient));
+  return new S3Error(message, advice, { isTransient, isFull, status, code, retryAfterMs });
+}
+
+/** Amazon S3 has no quotas, so each other server has its own status and words for them. */
+function meansFull({ method, status }: ErrorResponse, words: string): boolean {
+  if (method === "GET" || [429, 503].includes(status)) return false;
+  return status === 507 || (/quota|storage.cap/i.test(words) && !/throttl|\brate|KMS/i.test(words));
 }
 
 /** Returns the error for a request that got no complete response. */
@@ -128,7 +142,6 @@ function adviceFor(code: string, response: ErrorResponse, settings: S3Settings, 
     return `Set this machine's clock${gap}`;
   }
   if (code === "BadDigest") return "The data was changed on its way; check the network and any proxy";
-  if (status === 507) return "The server is out of space";
   if (code === "SlowDown" || status === 429) return "The server limits the rate of requests; try again later";
   if (isTransient) return "Try again later";
   if (status === 407) return "Check the user and the password in the proxy's variable";

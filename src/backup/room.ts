@@ -1,0 +1,93 @@
+import { randomBytes } from "node:crypto";
+import type { CutSource } from "../admin/backup/cut.js";
+import { counted, formatBytes } from "../core/base/text.js";
+import { Failure } from "../runtime/failure.js";
+import { type Removal, RepositoryWriter } from "./repository-writer.js";
+import type { Service } from "./service.js";
+import { type BackupStore, PlaceFull } from "./store.js";
+
+/** The object that holds the space for the end mark of a promotion. Its bytes are random, so they do not compress. */
+export const RESERVE = ".reserve";
+const RESERVE_BYTES = 64 * 1024;
+/** Time between two attempts to free a full place, in ms. */
+const FREEING_MS = 10_000;
+
+export interface RoomOptions {
+  readonly source: CutSource;
+  readonly store: BackupStore;
+  readonly service: Service;
+  /** Infinite to remove no moment. */
+  readonly keepMs: number;
+}
+
+/** Keeps space free in the place of a continuous backup. */
+export class Room {
+  private readonly options: RoomOptions;
+  private readonly clusterId: string;
+  private hasReserve = false;
+  private freeingDueMs = Number.NEGATIVE_INFINITY;
+  /** The bases whose removal the place was too full to record. */
+  private unrecorded: readonly number[] = [];
+
+  constructor(options: RoomOptions, clusterId: string) {
+    this.options = options;
+    this.clusterId = clusterId;
+  }
+
+  /** Stores the reserve, unless it has done so before. */
+  async reserve(): Promise<void> {
+    try {
+      if (!this.hasReserve) await this.options.store.put(RESERVE, randomBytes(RESERVE_BYTES));
+      this.hasReserve = true;
+    } catch (error) {
+      // The rounds report a place that fails, and the next removal tries again.
+      if (!(error instanceof Failure)) throw error;
+    }
+  }
+
+  /** Removes the moments that `--keep-for` gives up at `nowMs`, and the objects that nothing needs. */
+  async removeExpired(nowMs: number, isFull = false): Promise<void> {
+    const { store, keepMs, service } = this.options;
+    const reason = { kind: "expiry", keepMs, nowMs, isFull, unrecorded: this.unrecorded } as const;
+    const removal = await RepositoryWriter.locked(store, this.clusterId, (writer) => writer.remove(reason));
+    const { backups, kept, bytes } = removal;
+    this.unrecorded = removal.isUnrecorded ? [...this.unrecorded, ...backups] : [];
+    if (backups.length > 0)
+      service.say(`Removed the moments of ${counted(backups.length, "base")} (${backups.join(", ")}).`);
+    if (isFull && bytes > 0) service.say(`Freed ${formatBytes(bytes)}, because ${store.location} was full.`);
+    if (kept.length > 0) service.warn("kept", [...new Set(kept.map(({ detail }) => detail))].join(" "));
+    await this.reserve();
+  }
+
+  /** Removes what it may after a write has found the place full. No base will be made before that has helped. */
+  async free(): Promise<void> {
+    const { source, service } = this.options;
+    if (service.monotonicMs() < this.freeingDueMs) return;
+    this.freeingDueMs = service.monotonicMs() + FREEING_MS;
+    try {
+      const { clusterId, earliestMs } = await source.take();
+      if (clusterId === this.clusterId) await this.removeExpired(earliestMs, true);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      service.warn("room", error);
+    }
+  }
+}
+
+/** Runs a small write, and repeats it in the space of the reserve if the place is full. Throws `PlaceFull`. */
+export async function withReserve<R>(store: BackupStore, write: () => Promise<R>): Promise<R> {
+  try {
+    return await write();
+  } catch (error) {
+    if (!(error instanceof PlaceFull)) throw error;
+    await store.remove([RESERVE]).catch((refusal: unknown) => {
+      throw refusal instanceof Failure ? new PlaceFull(error.message, `${refusal.message} ${refusal.advice}`) : refusal;
+    });
+    return write();
+  }
+}
+
+/** Explains a removal that `isUnrecorded`. */
+export function unrecordedText({ backups }: Pick<Removal, "backups">): string {
+  return `The place is still too full to record the removal, so the manifest of backup ${backups.join(", ")} counts as missing, and no rotation removes anything. When there is space, run \`holdfast backup remove\` with each such --id.`;
+}
