@@ -7,13 +7,13 @@ import { asFailure } from "../cluster/system-failure.js";
 import type { NodeConfig } from "../core/config/node-config.js";
 import { DiskError, type DiskLock, type Ports } from "../core/ports/index.js";
 import type { MetadataRecord } from "../core/protocol/metadata-records.js";
-import type { InitialVoters } from "../core/server/format.js";
 import { STAGING } from "../core/storage/directories/unfinished-restore.js";
 import { StorageError } from "../core/storage/storage-error.js";
 import { lockDirectory } from "../runtime/disk/directory-lock.js";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
 import { ExitCode, Failure } from "../runtime/failure.js";
 import { createNodePorts } from "../runtime/process/ports.js";
+import { NewCluster, type NewNode } from "./new-cluster.js";
 import { brokerIdsOf, restoredRecords } from "./restored-records.js";
 import type { SavedCluster } from "./saved-cluster.js";
 import { moveEntries, type Restrict } from "./staging/disk-steps.js";
@@ -22,6 +22,8 @@ import { directoriesOf, type NodeLayout, publish, StagedNode, stagingOf } from "
 export interface Restored {
   readonly nodes: readonly number[];
   readonly directories: readonly string[];
+  /** Null if all nodes were written. */
+  readonly cluster: NewCluster | null;
 }
 
 export const restrict: Restrict = (path, isDirectory) => chmodSync(path, isDirectory ? 0o700 : 0o600);
@@ -63,44 +65,36 @@ export async function restoreCluster(backup: SavedCluster, path: string): Promis
     await backup.commit();
     moveEntries(ports.disk, stagingOf(root), root, restrict);
   });
-  return { nodes, directories: [root] };
+  return { nodes, directories: [root], cluster: null };
 }
 
 /** Restores one node of `holdfast serve` into the empty directories that its configuration names. */
 export async function restoreNode(
   backup: SavedCluster,
-  config: NodeConfig,
-  initialVoters: InitialVoters | null,
-  users: readonly MetadataRecord[] = [],
+  own: NewNode & { readonly config: NodeConfig },
+  users: readonly MetadataRecord[],
+  say: (text: string) => void,
 ): Promise<Restored> {
+  const { config, initialVoters = null } = own;
   const [layout, ports] = [layoutOf(config), filePorts()];
-  requireSavedRole(
-    backup,
-    config.nodeId,
-    config.isBroker,
-    `with \`holdfast format --cluster-id ${backup.manifest.restoredClusterId}\``,
-  );
+  const cluster = new NewCluster(backup.image, own);
+  cluster.requireRole();
+  for (const text of [cluster.describeNodes(), ...cluster.describeProtection()]) say(text);
   const directories = directoriesOf(layout);
   await fillDirectories(directories, async () => {
     const node = await StagedNode.open(ports, layout);
     await node.advance(backup);
-    await node.finish(backup, [...restoredRecords(backup.image), ...users], initialVoters);
+    await node.finish(
+      backup,
+      [...restoredRecords(backup.image), ...users],
+      initialVoters,
+      cluster.protection.losses.length === 0,
+    );
     const logs = await node.sync();
     await backup.commit();
     await publish(ports.disk, layout, logs, restrict);
   });
-  return { nodes: [config.nodeId], directories };
-}
-
-/** Throws a `Failure` unless a node is a broker exactly if it was one. `how` says how to format further brokers. */
-export function requireSavedRole({ image }: SavedCluster, nodeId: number, isBroker: boolean, how: string): void {
-  const ids = brokerIdsOf(image);
-  if (isBroker === ids.includes(nodeId)) return;
-  throw new Failure(
-    `Node ${nodeId} is ${isBroker ? "a" : "not a"} broker, but the brokers of the backup are ${ids.join(", ")}.`,
-    `Give the brokers these ids. Format further ones ${how}.`,
-    ExitCode.usage,
-  );
+  return { nodes: [config.nodeId], directories, cluster };
 }
 
 /** Runs `write` with empty staging folders, and removes these afterwards. */
@@ -146,10 +140,14 @@ export function asDiskFailure(error: unknown, directory: string): unknown {
 export async function requireEmpty(directories: readonly string[]): Promise<void> {
   for (const directory of directories) {
     const listing = existsSync(directory) ? readdir(directory) : Promise.resolve([]);
-    const names = await listing.catch((error: unknown) => Promise.reject(asFailure(error, directory)));
-    const found = names.find((name) => ![STAGING, ".lock", "lost+found"].includes(name));
-    if (found === undefined) continue;
-    const advice = "A restore overwrites nothing. Move the directory aside, or choose another one.";
-    throw new Failure(`${directory} is not empty: it contains ${found}.`, advice);
+    requireNoData(directory, await listing.catch((error: unknown) => Promise.reject(asFailure(error, directory))));
   }
+}
+
+/** Throws a `Failure` if one of a directory's entries may hold data. */
+export function requireNoData(directory: string, names: readonly string[]): void {
+  const found = names.find((name) => ![STAGING, ".lock", "lost+found"].includes(name));
+  if (found === undefined) return;
+  const advice = "A restore overwrites nothing. Move the directory aside, or choose another one.";
+  throw new Failure(`${directory} is not empty: it contains ${found}.`, advice);
 }

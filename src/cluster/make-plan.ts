@@ -1,6 +1,8 @@
+import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { formatProperties } from "../core/config/properties.js";
+import { sourceProtectionPath } from "../core/security/source-protection.js";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
 import { ExitCode, Failure } from "../runtime/failure.js";
 import {
@@ -96,6 +98,11 @@ export async function makePlan(
       advertise: options.advertise,
       security: isSecure ? await openSecurity(directory, hosts, securityOptions) : null,
     };
+    if (!isSecure && existsSync(sourceProtectionPath({ metadataLogDir: layout.brokers[0].dataDir }))) {
+      observer.onWarning?.(
+        "This cluster was restored from one with ACLs, logins or TLS, which --secure would apply here too.",
+      );
+    }
     const clusterPlan = options.replaced ? await withReplacedBrokers(layout, options.replaced) : layout;
     chosen = clusterPlan.ports;
     if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);

@@ -1,5 +1,7 @@
 import { Damage, type Repository } from "../repository.js";
 import {
+  END,
+  END_MARK,
   type EndMark,
   parseRound,
   ROUNDS_PER_FOLDER,
@@ -9,6 +11,8 @@ import {
   roundNumberOf,
   type Stored,
 } from "./round.js";
+
+const PROBE = "conditional-writes";
 
 /** The end of the rounds. */
 export interface Head {
@@ -24,6 +28,7 @@ export interface Head {
 /** Reads and appends the numbered objects of a continuous backup. */
 export class RoundStore {
   readonly repository: Repository;
+  private hasConditions: boolean | null = null;
 
   constructor(repository: Repository) {
     this.repository = repository;
@@ -57,19 +62,51 @@ export class RoundStore {
     }
     // A listing may be behind.
     while ((await store.get(roundName(number + 1))) !== null) number++;
-    let mark: EndMark | null = null;
+    let mark = await this.separateMark();
     let damage: Damage | null = null;
     for (let at = number; at > Math.max(0, number - ROUNDS_PER_FOLDER); at--) {
       const found = await this.find(at);
       if (found instanceof Damage) damage = found;
-      else if (found.kind === "end") mark = found;
+      else if (found.kind === "end") mark ??= found;
       else return { number, round: found, mark, damage };
     }
     return { number, round: null, mark, damage };
   }
 
-  /** Stores a sealed object under a number. Returns false if another object has that number. It can be repeated. */
+  /** Returns whether the store refuses to replace an object when it is asked to. */
+  async isConditional(): Promise<boolean> {
+    const write = (): Promise<boolean> => this.repository.store.putNew(PROBE, new Uint8Array(0));
+    this.hasConditions ??= !((await write()) && (await write()));
+    return this.hasConditions;
+  }
+
+  /** Returns the mark that ends the backup before a round; "undecided" if a promotion has only begun, or else null. */
+  async endBefore(number: number): Promise<EndMark | "undecided" | null> {
+    const found = await this.find(number);
+    if (!(found instanceof Damage) && found.kind === "end") return found;
+    return (await this.hasBallots()) ? ((await this.separateMark()) ?? "undecided") : null;
+  }
+
+  private async separateMark(): Promise<EndMark | null> {
+    const { store, clusterId } = this.repository;
+    const bytes = await store.get(END_MARK);
+    const found = bytes && parseRound(bytes);
+    return found?.kind === "end" && found.clusterId === clusterId ? found : null;
+  }
+
+  /** A ballot may have decided on its moment, so it ends the backup even if its node has died. */
+  private async hasBallots(): Promise<boolean> {
+    return (await this.repository.store.list(END)).size > 0;
+  }
+
+  /** Stores a round. Returns false if the backup has ended, or another object has that number. It can be repeated. */
   async append(number: number, bytes: Uint8Array): Promise<boolean> {
+    if (!(await this.isConditional()) && (await this.hasBallots())) return false;
+    return this.take(number, bytes);
+  }
+
+  /** Stores a sealed object under a number. Returns false if another object has that number. It can be repeated. */
+  async take(number: number, bytes: Uint8Array): Promise<boolean> {
     const { store } = this.repository;
     const name = roundName(number);
     // Some servers ignore the condition of a write.

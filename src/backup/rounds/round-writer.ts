@@ -71,6 +71,7 @@ export class RoundWriter {
   private state: State | null = null;
   private last: (Round & { readonly hash: string }) | null;
   private wasIdle = false;
+  private isFirst = true;
 
   private constructor(context: WriterContext, { rounds, head }: Timeline) {
     this.context = context;
@@ -168,6 +169,8 @@ export class RoundWriter {
     };
     const bytes = seal(round, body);
     if (!(await persist(() => rounds.append(number, bytes)))) throw (await this.findEnd()) ?? this.displacedFailure();
+    if (this.isFirst && !(await rounds.isConditional())) this.context.warn(unconditionalText(rounds));
+    this.isFirst = false;
     this.state = { base: state.base, chain, image, logs };
     [this.last, this.next, this.wasIdle] = [{ ...round, hash: hashOf(bytes) }, number + 1, isIdle];
     return round;
@@ -191,8 +194,12 @@ export class RoundWriter {
   }
 
   private async findEnd(): Promise<Failure | null> {
-    const found = await this.rounds.find(this.next);
-    return found instanceof Damage || found.kind !== "end" ? null : this.endedFailure(found);
+    const end = await this.rounds.endBefore(this.next);
+    if (end !== "undecided") return end && this.endedFailure(end);
+    return new BackupEnded(
+      `The backup in ${this.rounds.repository.store.location} has ended: \`holdfast backup promote\` has begun.`,
+      "If that was interrupted, repeat it. To go on without a promotion, back up into another directory or prefix.",
+    );
   }
 
   private displacedFailure(): Failure {
@@ -206,6 +213,10 @@ export class RoundWriter {
       "Keep clients away from the old cluster. Back up the new one into another directory or prefix.",
     );
   }
+}
+
+function unconditionalText({ repository: { store } }: RoundStore): string {
+  return `${store.location} has no conditional writes (If-None-Match), so a second \`holdfast backup run\` could overwrite rounds. Make sure that only one runs.`;
 }
 
 function isUnchanged(log: RoundLog, before: RoundLog | undefined): boolean {

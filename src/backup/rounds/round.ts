@@ -11,6 +11,9 @@ import {
 import { isUuid, type Uuid } from "../../core/base/uuid.js";
 
 export const CHAINS = "chains";
+/** The folder of the end mark in a store without conditional writes, where no round can replace it. */
+export const END = "end";
+export const END_MARK: string = `${END}/mark`;
 /** The newest round is found by listing a few folders, however many rounds there are. */
 export const ROUNDS_PER_FOLDER = 100;
 const HASH_BYTES = 64;
@@ -92,6 +95,8 @@ export interface Round {
 export interface EndMark extends Pick<Round, "number" | "clusterId" | "takenAt" | "restoredClusterId"> {
   readonly kind: "end";
   readonly round: number;
+  /** Present if the place lists the nodes that are promoted. */
+  readonly listsNodes?: true;
 }
 
 export type Stored<Header> = Header & { readonly hash: string; readonly body: Uint8Array };

@@ -4,6 +4,7 @@ import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../../core/metadata/coordi
 import { ConfigResource } from "../../core/metadata/image.js";
 import type { Disk, Ports } from "../../core/ports/index.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
+import { encodeSourceProtection, isProtected, sourceProtectionPath } from "../../core/security/source-protection.js";
 import { INDEX_CACHE } from "../../core/server/broker/tiered-topics.js";
 import { formatNode, type InitialVoters } from "../../core/server/format.js";
 import {
@@ -142,11 +143,15 @@ export class StagedNode {
     return states;
   }
 
-  /** Adds what turns the logs of `saved` into those of a node that has stopped cleanly. */
+  /**
+   * Adds what turns the logs of `saved` into those of a node that has stopped cleanly. With `keepsProtection`, its first
+   * start refuses a config with less protection than the source had.
+   */
   async finish(
     saved: SavedCluster,
     restored: readonly MetadataRecord[],
     initialVoters: InitialVoters | null,
+    keepsProtection = false,
   ): Promise<void> {
     const { disk, layout } = this;
     const own = new Map(this.ownLogs(saved).map((log) => [keyOf(log), log]));
@@ -170,6 +175,10 @@ export class StagedNode {
       { ...places, initialVoters, clusterId, timestamp, restored, release: RELEASE, ignoreFormatted: false },
       ports,
     );
+    if (isProtected(saved.image)) {
+      const path = sourceProtectionPath({ metadataLogDir: places.metadataDirectory });
+      disk.writeFileAtomicallySync(path, Buffer.from(encodeSourceProtection(saved.image, keepsProtection)));
+    }
     for (const [index, path] of directories.entries()) {
       const logs = [...own.values()].filter((log) => stagedOf(log).state.directory === index);
       // Without this folder, a broker that lacks tiered storage would drop the remote records.

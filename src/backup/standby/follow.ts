@@ -1,10 +1,12 @@
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { Damage } from "../repository.js";
-import { type EndMark, momentText, type Round, type Stored } from "../rounds/round.js";
+import { momentText, type Round, type Stored } from "../rounds/round.js";
 import type { Head } from "../rounds/round-store.js";
 import { Timeline } from "../rounds/timeline.js";
 import type { Service } from "../service.js";
 import { stagingOf } from "../staging/staged-node.js";
+import { ClusterWatch } from "./cluster-watch.js";
+import { PromotedNodes } from "./promoted-nodes.js";
 import { type Site, Standby, savedStateOf } from "./standby.js";
 
 const POLL_MS = 1000;
@@ -18,14 +20,6 @@ export function handoverFileOf({ layout }: Site): string {
   return `${stagingOf(layout.logDirs[0])}/handover`;
 }
 
-/** A promoted cluster has moved on, so a second copy of its first state must never join it. */
-export function notStandbyFailure({ rounds }: Site, { restoredClusterId }: EndMark): Failure {
-  return new Failure(
-    `The backup in ${rounds.repository.store.location} has been promoted, and this node has not followed it.`,
-    `Run \`holdfast format --cluster-id ${restoredClusterId}\`, and the node copies its records from the others. If no node has them, use \`holdfast backup restore\` on all.`,
-  );
-}
-
 /** Keeps a stopped node at the newest moment. Returns why it has ended. The caller locks the directories. */
 export async function followBackup(
   site: Site,
@@ -35,9 +29,18 @@ export async function followBackup(
   const { rounds } = site;
   const { disk } = site.ports;
   let { head } = await Timeline.read(rounds.repository);
-  if (head.mark !== null && savedStateOf(site) === null) throw notStandbyFailure(site, head.mark);
+  if (head.mark !== null && savedStateOf(site) === null) {
+    const { store } = rounds.repository;
+    await new PromotedNodes(store).requireNewcomer(site.layout.nodeId, head.mark);
+    const advice = "Run `holdfast backup promote` on this node, which copies its records from the backup.";
+    throw new Failure(`The backup in ${store.location} has been promoted, and this node has not followed it.`, advice);
+  }
   const standby = await Standby.open(site);
   disk.remove(handoverFileOf(site));
+  const watch = new ClusterWatch(site, service);
+  const image = standby.reachedImage();
+  if (image !== null) watch.judge(image, true);
+  standby.onImage = (each) => watch.judge(each, standby.reached !== null);
   if (standby.reached !== null) onReached(standby.reached);
   const mustEnd = (): boolean => service.isStopping || disk.exists(handoverFileOf(site));
   const { onWritten } = standby.node;

@@ -1,19 +1,23 @@
-import { newUuid } from "../../cluster/engines/meta-properties.js";
 import { DiskError, type DiskLock } from "../../core/ports/index.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import type { InitialVoters } from "../../core/server/format.js";
+import { makeDurableDirectory } from "../../core/storage/directories/durable-directory.js";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
 import { Failure } from "../../runtime/failure.js";
 import { Damage } from "../repository.js";
+import { requireNoData } from "../restore.js";
 import { withReserve } from "../room.js";
 import { type Choice, chosenRound, incompleteMoment, noMoment } from "../rounds/choice.js";
-import { type EndMark, momentText, type Round, type Stored, seal } from "../rounds/round.js";
+import { type EndMark, momentText, type Round, type Stored } from "../rounds/round.js";
 import { Timeline } from "../rounds/timeline.js";
 import type { Service } from "../service.js";
 import { removeTree, withFile } from "../staging/disk-steps.js";
 import { directoriesOf, publish, stagingOf } from "../staging/staged-node.js";
-import { handoverFileOf, notStandbyFailure } from "./follow.js";
-import { type Site, Standby, savedStateOf } from "./standby.js";
+import { aliveFailure, Ending } from "./ending.js";
+import { handoverFileOf } from "./follow.js";
+import { PromotedNodes } from "./promoted-nodes.js";
+import { Review } from "./review.js";
+import { foundationFor, type Site, Standby, savedStateOf } from "./standby.js";
 
 const POLL_MS = 250;
 /** Time that a round may take to arrive, in ms. It is also the shortest wait, because clocks differ. */
@@ -43,23 +47,37 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     for (const directory of directories) await removeTree(disk, stagingOf(directory));
     return mark;
   }
-  if (savedStateOf(site) === null) {
-    const advice = "Run `holdfast backup follow` first, or use `holdfast backup restore` on all nodes.";
-    throw mark === null ? new Failure(`${layout.logDirs[0]} is not a standby.`, advice) : notStandbyFailure(site, mark);
+  const promoted = new PromotedNodes(rounds.repository.store);
+  const saved = savedStateOf(site);
+  if (saved === null) {
+    const advice =
+      "Promote a node that has followed first, run `holdfast backup follow`, or use `holdfast backup restore` on all nodes.";
+    if (mark === null) throw new Failure(`${layout.logDirs[0]} is not a standby.`, advice);
+    await promoted.requireNewcomer(layout.nodeId, mark);
+    requireEmpty(site);
   }
+  const review = new Review(site, service, options);
   const locks: DiskLock[] = [];
   try {
     // A promotion that is refused leaves `follow` running.
-    if (mark === null) await chooseMoment(timeline, options, savedStateOf(site)?.reached ?? null);
+    if (mark === null || saved?.isFinished !== true) {
+      const reached = saved?.reached ?? null;
+      const round = await (mark === null ? chooseMoment(timeline, options, reached) : rounds.read(mark.round));
+      review.judge((await foundationFor(site, reached, round)).image);
+      await review.compareWith(promoted, options.force !== true);
+    }
     if (mark === null && options.force !== true) await requireSilence(timeline, service);
+    if (saved === null) for (const directory of directories) createDirectory(site, directory);
     for (const directory of directories) locks.push(await takeOver(site, directory, service));
     const state = savedStateOf(site);
-    if (state === null) throw new Failure("Another command has promoted this node in the meantime.");
-    if (mark !== null && state.isFinished) {
+    if (state === null && saved !== null) throw new Failure("Another command has promoted this node in the meantime.");
+    if (state === null) requireEmpty(site);
+    if (mark !== null && state?.isFinished) {
       await publish(disk, layout, state.logs, site.restrict);
       return mark;
     }
     const standby = await Standby.open(site);
+    standby.onImage = (image) => review.judge(image);
     const agreed = mark ?? (await endBackup(standby, timeline, options));
     if (options.at !== undefined && agreed.takenAt > options.at) {
       const text = `Another node has promoted the moment ${momentText(agreed.takenAt)}, which is after --at.`;
@@ -68,6 +86,7 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     const reachedMs = standby.reached?.takenAt ?? 0;
     if (reachedMs > agreed.takenAt)
       service.say(`This standby goes back from ${momentText(reachedMs)} to the moment that was promoted.`);
+    await review.enter(promoted);
     await standby.promote(agreed, options.initialVoters, options.users);
     return agreed;
   } catch (error) {
@@ -75,6 +94,17 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
   } finally {
     for (const lock of locks) lock.release();
   }
+}
+
+function requireEmpty({ layout, ports: { disk } }: Site): void {
+  for (const directory of directoriesOf(layout))
+    requireNoData(directory, disk.exists(directory) ? disk.list(directory).map(({ name }) => name) : []);
+}
+
+function createDirectory({ ports: { disk }, restrict }: Site, directory: string): void {
+  if (disk.exists(directory)) return;
+  makeDurableDirectory(disk, directory);
+  restrict(directory, true);
 }
 
 async function chooseMoment(
@@ -111,13 +141,6 @@ async function requireSilence({ head, rounds }: Timeline, service: Service): Pro
   }
 }
 
-function aliveFailure(): Failure {
-  return new Failure(
-    "The old cluster is still running: new rounds are arriving. Nothing was promoted.",
-    "Stop its clients, and then `holdfast backup run`. --force promotes regardless, and loses what the clients write from now on.",
-  );
-}
-
 async function takeOver(site: Site, directory: string, service: Service): Promise<DiskLock> {
   const { disk } = site.ports;
   for (; ; await service.pause(POLL_MS)) {
@@ -139,20 +162,7 @@ async function endBackup(standby: Standby, first: Timeline, options: PromoteOpti
   const round = await chooseMoment(timeline, options, standby.reached);
   // The mark is final, so it must name a moment that can be read.
   await standby.advance(round);
-  const { clusterId, takenAt } = round;
-  for (let { number } = (options.force ? timeline : first).head; ; ) {
-    const mark: EndMark = {
-      kind: "end",
-      number: ++number,
-      clusterId,
-      takenAt,
-      round: round.number,
-      restoredClusterId: newUuid(),
-    };
-    await withReserve(rounds.repository.store, () => rounds.append(number, seal(mark)));
-    const found = await rounds.find(number);
-    if (found instanceof Damage) throw found;
-    if (found.kind === "end") return found;
-    if (options.force !== true) throw aliveFailure();
-  }
+  const force = options.force === true;
+  const { number } = (force ? timeline : first).head;
+  return withReserve(rounds.repository.store, () => new Ending(rounds, force).end(round, number));
 }

@@ -1,9 +1,13 @@
+import type { MetadataImage } from "../../core/metadata/image.js";
+import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import type { Disk, Ports } from "../../core/ports/index.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
+import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
 import type { InitialVoters } from "../../core/server/format.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
+import { NewCluster, type NewNode } from "../new-cluster.js";
 import { Damage } from "../repository.js";
-import { requireSavedRole, standbyFileOf } from "../restore.js";
+import { standbyFileOf } from "../restore.js";
 import { restoredRecords } from "../restored-records.js";
 import { type Foundation, foundationOf, Moment } from "../rounds/moment.js";
 import { type EndMark, type Round, type Stored, seal, unseal } from "../rounds/round.js";
@@ -16,13 +20,32 @@ import { directoriesOf, type NodeLayout, publish, StagedNode, stagingOf } from "
 const SAVE_MS = 20_000;
 
 /** A stopped node, and the backup that it follows. */
-export interface Site {
+export interface Site extends Pick<NewNode, "isBroker" | "config" | "extraBroker"> {
   readonly ports: Ports;
   readonly layout: NodeLayout;
-  readonly isBroker: boolean;
   readonly rounds: RoundStore;
   readonly restrict: Restrict;
   onProgress?(bytes: number, timeMs?: number): void;
+  /** Called with the cluster that would result, whenever that has been judged. */
+  onCluster?(cluster: NewCluster): void;
+}
+
+/** Returns the cluster that would result from a site and the saved metadata. */
+export function clusterOf(site: Site, image: MetadataImage, initialVoters: InitialVoters | null = null): NewCluster {
+  const cluster = new NewCluster(image, { ...site, nodeId: site.layout.nodeId, initialVoters });
+  site.onCluster?.(cluster);
+  return cluster;
+}
+
+/** Reads what a round refers to. Damage to a round that has been applied must not prevent a promotion. */
+export function foundationFor(
+  { rounds }: Site,
+  reached: SavedState["reached"],
+  round: Stored<Round>,
+  known?: Foundation,
+): Promise<Foundation> {
+  const { metadata } = reached?.metadata.sha256 === round.metadata.sha256 ? reached : round;
+  return foundationOf(rounds, { ...round, metadata }, known);
 }
 
 interface SavedState {
@@ -60,6 +83,8 @@ export function savedStateOf({ ports: { disk }, layout, rounds: { repository } }
 export class Standby {
   readonly node: StagedNode;
   reached: SavedState["reached"];
+  /** Called with the metadata of a round before its records are copied. */
+  onImage: (image: MetadataImage) => void = () => undefined;
   private readonly site: Site;
   private readonly disk: Disk;
   private known: Foundation | undefined;
@@ -92,15 +117,22 @@ export class Standby {
     return standby;
   }
 
+  /** Returns the metadata of the round that was reached; null before the first. */
+  reachedImage(): MetadataImage | null {
+    const base64 = this.reached?.metadata.base64;
+    if (base64 === undefined) return null;
+    const records = decodeBootstrap(new Uint8Array(Buffer.from(base64, "base64")), this.site.ports);
+    return imageFromSnapshot(records, 0, 0);
+  }
+
   /** Brings the logs to a round, which may also be an earlier one. */
   async advance(round: Stored<Round>): Promise<Moment> {
-    const { rounds, layout, isBroker, onProgress = null } = this.site;
-    // Damage to a round that has been applied must not prevent a promotion.
-    const { metadata } = this.reached?.metadata.sha256 === round.metadata.sha256 ? this.reached : round;
-    this.known = await foundationOf(rounds, { ...round, metadata }, this.known);
+    const { rounds, onProgress = null } = this.site;
+    this.known = await foundationFor(this.site, this.reached, round, this.known);
+    this.onImage(this.known.image);
+    const { metadata } = this.known.round;
     if (await this.isForked(round)) this.node.forgetRounds();
     const moment = await Moment.of(rounds, this.known);
-    requireSavedRole(moment, layout.nodeId, isBroker, "after the promotion");
     moment.onProgress = onProgress;
     await this.node.advance(moment);
     const { number, takenAt, flaw, hash } = round;
@@ -145,7 +177,8 @@ export class Standby {
   ): Promise<void> {
     const { rounds, layout, restrict } = this.site;
     const moment = await this.advance({ ...(await rounds.read(round)), restoredClusterId });
-    await this.node.finish(moment, [...restoredRecords(moment.image), ...users], initialVoters);
+    const { losses } = clusterOf(this.site, moment.image, initialVoters).protection;
+    await this.node.finish(moment, [...restoredRecords(moment.image), ...users], initialVoters, losses.length === 0);
     await publish(this.disk, layout, await this.save(true), restrict);
   }
 }

@@ -16,14 +16,14 @@ import { idParser } from "../reassignments/topic-reassign.js";
 import { addCommonOptions } from "../with-admin.js";
 import type { CreateOptions } from "./actions.js";
 import type { ReadOptions } from "./chosen.js";
-import { addFormatOptions } from "./node-options.js";
+import { addFormatOptions, extraBrokerOption } from "./node-options.js";
 import type { RemoveOptions } from "./remove.js";
 import type { RestoreOptions } from "./restore.js";
 import type { RunOptions } from "./run.js";
 import type { FollowOptions, PromoteOptions } from "./standby.js";
 
 const MAX_ID = 2147483647;
-const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers", "addScram"];
+const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers", "addScram", "extraBroker"];
 
 export function define(): Command {
   const backup = new Command("backup").description(
@@ -163,7 +163,8 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
   )
     .option("--config <file>", "the server.properties of the standby node", nonEmpty("--config"))
     .option("--set <name=value>", "set one property, overriding the file; repeatable", each(assignment("--set")), [])
-    .option("--http <host:port>", "serve the standby's age at /metrics", addresses("--http"))
+    .addOption(extraBrokerOption())
+    .option("--http <host:port>", "serve the standby's age and findings at /metrics", addresses("--http"))
     .addOption(jsonOption())
     .action(async (directory: string, options: FollowOptions) => (await standby()).follow(directory, options));
 

@@ -11,5 +11,10 @@ export function addFormatOptions(command: Command, condition = ""): Command {
       new Option("--standalone", `${quorum} this controller is the only voter`).conflicts("initialControllers"),
     )
     .option("--initial-controllers <id@host:port:directory,…>", `${quorum} the first voters; the same for all nodes`)
-    .option("--no-initial-controllers", `${quorum} this controller joins an existing quorum`);
+    .option("--no-initial-controllers", `${quorum} this controller joins an existing quorum`)
+    .addOption(extraBrokerOption(condition));
+}
+
+export function extraBrokerOption(condition = ""): Option {
+  return new Option("--extra-broker", `${condition}accept a new broker although its quorum has none of the old nodes`);
 }

@@ -1,4 +1,5 @@
 import { flawOf, type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
+import type { NewCluster } from "../../backup/new-cluster.js";
 import type { Removal } from "../../backup/repository-writer.js";
 import { momentText, type Round } from "../../backup/rounds/round.js";
 import { formatBytes } from "../../console/units.js";
@@ -72,6 +73,13 @@ export function removalText({ reason, backups, objects, bytes }: Removal): strin
 
 export function promotedText({ takenAt, restoredClusterId }: Pick<Manifest, "takenAt" | "restoredClusterId">): string {
   return `The moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`;
+}
+
+/** Returns the fields of --json that describe the resulting cluster. */
+export function clusterSummary(cluster: NewCluster | null): object {
+  if (cluster === null) return {};
+  const { brokers, controllers, protection } = cluster;
+  return { brokers, controllers, protectionLosses: protection.losses, protectionDoubts: protection.doubts };
 }
 
 export function roundSummary({ number, takenAt, flaw }: Pick<Round, "number" | "takenAt" | "flaw">): object {

@@ -1,4 +1,4 @@
-import { flawOf } from "../../admin/backup/manifest.js";
+import { flawOf, type Manifest } from "../../admin/backup/manifest.js";
 import type { Backup } from "../../backup/backup.js";
 import { type Choice, incompleteMoment } from "../../backup/rounds/choice.js";
 import { momentText } from "../../backup/rounds/round.js";
@@ -10,7 +10,8 @@ import { withCommandPrefix } from "../invocation.js";
 import { note, print, printJson } from "../output/output.js";
 import { HOLD_SET } from "../retention/notices.js";
 import { type ReadOptions, timelineOf, withChosen } from "./chosen.js";
-import { describe, incompleteText, promotedText, summaryOf, warnOfGaps } from "./report.js";
+import { otherNodesAdvice, otherNodesOptions, upCommand } from "./next-steps.js";
+import { clusterSummary, describe, incompleteText, promotedText, summaryOf, warnOfGaps } from "./report.js";
 import { chooseTarget, type TargetOptions } from "./target.js";
 
 /** Distance between --at and the moment that needs no mention, in ms. */
@@ -22,7 +23,7 @@ export async function restore(directory: string, options: RestoreOptions): Promi
   const { dataDir } = options;
   const target = await chooseTarget(options, "restore");
   const timeline = await timelineOf(directory);
-  const [{ manifest, image, tieredTopics, round }, restored] = await withChosen(
+  const [{ manifest, image, tieredTopics, round }, { cluster, ...restored }] = await withChosen(
     timeline,
     options,
     "Restored",
@@ -32,16 +33,23 @@ export async function restore(directory: string, options: RestoreOptions): Promi
       return [backup, await target.write(backup)] as const;
     },
   );
-  const { id, restoredClusterId } = manifest;
-  if (options.json) printJson({ ...summaryOf(manifest), round, restoredClusterId, ...restored, tieredTopics });
+  const { restoredClusterId } = manifest;
+  if (options.json)
+    printJson({
+      ...summaryOf(manifest),
+      round,
+      restoredClusterId,
+      ...restored,
+      ...clusterSummary(cluster),
+      tieredTopics,
+    });
   else {
-    const same = round > 0 ? `--at ${momentText(manifest.takenAt)}` : `--id ${id}`;
-    const secure = image.acls.size + image.scram.size > 0 ? " --secure" : "";
+    const same = otherNodesOptions(options, sameChoice(manifest, round, options));
     print(`Restored ${describe(manifest, round)} into ${restored.directories.join(", ")}.`);
     print(
       dataDir === undefined
-        ? `The new cluster's id is ${restoredClusterId}. Restore its other nodes with ${same}, and start them all.`
-        : `Start the cluster with \`holdfast up --data-dir ${dataDir}${secure}\`.`,
+        ? `The new cluster's id is ${restoredClusterId}. Restore its other nodes${same}, and start them all.${otherNodesAdvice(options, cluster)}`
+        : `Start the cluster with \`${upCommand(dataDir, image)}\`.`,
     );
     if (tieredTopics.length > 0) {
       const text = `These topics are no longer tiered, and have their records on the disks: ${tieredTopics.join(", ")}. To tier one again, give the cluster an empty store and run \`holdfast topic alter TOPIC --config remote.storage.enable=true\`.`;
@@ -53,6 +61,14 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     note(`${incompleteText(manifest, round)} It may lack records and split transactions.`);
   for (const loss of manifest.losses ?? []) note(`This backup lacks ${loss.what}, which backup ${loss.id} had.`);
   note(HOLD_SET);
+}
+
+/** Returns the options that select the same records, whatever is backed up later. */
+function sameChoice(manifest: Manifest, round: number, { topic = [] }: Choice): string[] {
+  const topics = topic.flatMap((name) => ["--topic", name]);
+  if (round === 0) return ["--id", String(manifest.id), ...topics];
+  const incomplete = flawOf(manifest) === null ? [] : ["--allow-incomplete"];
+  return ["--at", momentText(manifest.takenAt), ...incomplete, ...topics];
 }
 
 /** Says what is being restored, and how that may differ from what the user expects. */

@@ -1,7 +1,5 @@
-import { once } from "node:events";
-import { createServer, type Server } from "node:http";
-import { parseBootstrapServers } from "../../admin/client/addresses.js";
 import { THIS_PROCESS } from "../../admin/client/this-process.js";
+import type { NewCluster } from "../../backup/new-cluster.js";
 import { Repository } from "../../backup/repository.js";
 import { asDiskFailure, filePorts, layoutOf, restrict, withEmptyDirectories } from "../../backup/restore.js";
 import { momentText } from "../../backup/rounds/round.js";
@@ -13,7 +11,7 @@ import { promoteStandby } from "../../backup/standby/promote.js";
 import type { Site } from "../../backup/standby/standby.js";
 import { formatDuration } from "../../console/units.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.js";
 import { limitGarbage } from "../../runtime/process/garbage-limit.js";
 import { resolveInitialVoters } from "../../runtime/process/initial-voters.js";
 import { loadConfig } from "../../runtime/process/properties-file.js";
@@ -22,10 +20,12 @@ import { wallMs } from "../../runtime/time/real-time.js";
 import { note, print, printJson } from "../output/output.js";
 import { HOLD_SET } from "../retention/notices.js";
 import { NOMINAL_MEMORY_BYTES, untilSignal } from "./long-running.js";
+import { otherNodesAdvice, otherNodesOptions } from "./next-steps.js";
 import { openStore } from "./open-store.js";
 import { progress } from "./progress.js";
-import { roundSummary, warnOfGaps } from "./report.js";
-import { asUsage, namesNode, type TargetOptions } from "./target.js";
+import { clusterSummary, roundSummary, warnOfGaps } from "./report.js";
+import { type StandbyState, serveMetrics } from "./standby-metrics.js";
+import { asUsage, namesNode, newNodeOf, type TargetOptions } from "./target.js";
 
 export interface FollowOptions extends TargetOptions {
   readonly http?: string;
@@ -42,20 +42,19 @@ export interface PromoteOptions extends TargetOptions {
 export async function follow(place: string, options: FollowOptions): Promise<void> {
   limitGarbage(NOMINAL_MEMORY_BYTES);
   let reachedMs = 0;
-  let completeMs = 0;
+  const state: StandbyState = { completeMs: 0, cluster: null };
   let isFirst = true;
-  const site = await siteOf(
-    place,
-    nodeOf(options),
-    progress("Copied", () => isFirst),
-  );
-  const server = options.http === undefined ? null : await serveAge(options.http, () => completeMs);
+  const site = await siteOf(place, nodeOf(options), options, {
+    onProgress: progress("Copied", () => isFirst),
+    onCluster: (cluster) => void (state.cluster = cluster),
+  });
+  const server = options.http === undefined ? null : await serveMetrics(options.http, state);
   const ending = await withEmptyDirectories(directoriesOf(site.layout), () =>
     followBackup(site, untilSignal(), (round) => {
-      if (options.json) printJson(roundSummary(round));
+      if (options.json) printJson({ ...roundSummary(round), ...clusterSummary(state.cluster) });
       else if (isFirst) print(`Node ${site.layout.nodeId} is at ${momentText(round.takenAt)}, and follows ${place}.`);
       [reachedMs, isFirst] = [round.takenAt, false];
-      if (round.flaw === null) completeMs = round.takenAt;
+      if (round.flaw === null) state.completeMs = round.takenAt;
     }),
   ).finally(() => server?.close().closeAllConnections());
   const reasons = {
@@ -70,7 +69,11 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
   const node = nodeOf(options);
   const initialVoters = asUsage(() => resolveInitialVoters(node, options));
   const users = asUsage(() => parseScramArguments(options.addScram ?? []));
-  const site = await siteOf(place, node, progress("Copied"));
+  let cluster = null as NewCluster | null;
+  const site = await siteOf(place, node, options, {
+    onProgress: progress("Copied"),
+    onCluster: (judged) => void (cluster = judged),
+  });
   const directories = directoriesOf(site.layout);
   const mark = await promoteStandby(site, new Service(THIS_PROCESS, note), { ...options, initialVoters, users }).catch(
     (error: unknown) => Promise.reject(asDiskFailure(error, directories[0])),
@@ -79,7 +82,14 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
   const { restoredClusterId, takenAt } = mark;
   const isPlanned = round.nextMs === null && mark.number === round.number + 1;
   if (options.json)
-    printJson({ ...roundSummary(round), isPlanned, restoredClusterId, nodes: [node.nodeId], directories });
+    printJson({
+      ...roundSummary(round),
+      isPlanned,
+      restoredClusterId,
+      nodes: [node.nodeId],
+      directories,
+      ...clusterSummary(cluster),
+    });
   else {
     print(
       `Promoted node ${node.nodeId} to the moment ${momentText(takenAt)} (${formatDuration(wallMs() - takenAt)} ago).`,
@@ -90,7 +100,7 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
         : "Everything that the old cluster accepted after that moment is lost, and the transactions that were open are aborted.",
     );
     print(
-      `The new cluster's id is ${restoredClusterId}. Promote its other nodes, start them all, and restart the clients.`,
+      `The new cluster's id is ${restoredClusterId}. Promote its other nodes${otherNodesOptions(options)}, start them all, and restart the clients.${otherNodesAdvice(options, cluster)}`,
     );
   }
   if (round.flaw !== null) note(`The moment may lack records and split transactions, because ${round.flaw}.`);
@@ -103,24 +113,12 @@ function nodeOf(options: TargetOptions): NodeConfig {
   throw new Failure("--config is required.", "Name the server.properties of the standby node.", ExitCode.usage);
 }
 
-async function siteOf(place: string, node: NodeConfig, onProgress: NonNullable<Site["onProgress"]>): Promise<Site> {
+async function siteOf(
+  place: string,
+  node: NodeConfig,
+  options: TargetOptions,
+  observers: Pick<Site, "onProgress" | "onCluster">,
+): Promise<Site> {
   const rounds = new RoundStore(await Repository.open(await openStore(place)));
-  return { ports: filePorts(), layout: layoutOf(node), isBroker: node.isBroker, rounds, restrict, onProgress };
-}
-
-/** Serves the age of the last complete moment to Prometheus. Before the first, the age counts from 1970. */
-async function serveAge(address: string, completeMs: () => number): Promise<Server> {
-  const name = "holdfast_standby_age_seconds";
-  const server = createServer(({ url }, response) => {
-    const help = `# HELP ${name} Age of the last complete moment that this standby has reached.\n# TYPE ${name} gauge\n`;
-    if (url !== "/metrics") response.writeHead(404).end();
-    else
-      response
-        .writeHead(200, { "content-type": "text/plain; version=0.0.4" })
-        .end(`${help}${name} ${(wallMs() - completeMs()) / 1000}\n`);
-  });
-  await once(server.listen(parseBootstrapServers(address)[0]), "listening").catch((error: unknown) => {
-    throw new Failure(`--http ${address} cannot be used: ${messageOf(error)}.`);
-  });
-  return server;
+  return { ...newNodeOf(node, options), ...observers, ports: filePorts(), layout: layoutOf(node), rounds, restrict };
 }

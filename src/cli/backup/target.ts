@@ -1,3 +1,4 @@
+import type { NewNode } from "../../backup/new-cluster.js";
 import type { Restored } from "../../backup/restore.js";
 import type { SavedCluster } from "../../backup/saved-cluster.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
@@ -6,9 +7,11 @@ import type { InitialControllers } from "../../runtime/process/initial-voters.js
 import type { ConfigOptions } from "../../runtime/process/properties-file.js";
 import { parseScramArguments } from "../../runtime/process/scram-arguments.js";
 import { StartFailure } from "../../runtime/process/start-failure.js";
+import { note } from "../output/output.js";
 
 export interface TargetOptions extends ConfigOptions, InitialControllers {
   readonly dataDir?: string;
+  readonly extraBroker?: boolean;
   readonly addScram?: readonly string[];
 }
 
@@ -36,10 +39,18 @@ export async function chooseTarget(options: TargetOptions, action: string): Prom
   if (dataDir !== undefined)
     return { node: null, check: () => requireEmpty([dataDir]), write: (saved) => restoreCluster(saved, dataDir) };
   const node = asUsage(() => loadConfig(options).config);
-  const voters = asUsage(() => resolveInitialVoters(node, options));
+  const initialVoters = asUsage(() => resolveInitialVoters(node, options));
   const users = asUsage(() => parseScramArguments(options.addScram ?? []));
   const check = (): Promise<void> => requireEmpty([...node.logDirs, node.metadataLogDir]);
-  return { node, check, write: (saved) => restoreNode(saved, node, voters, users) };
+  const own = { ...newNodeOf(node, options), initialVoters };
+  return { node, check, write: (saved) => restoreNode(saved, own, users, note) };
+}
+
+export function newNodeOf(
+  config: NodeConfig,
+  { extraBroker = false }: TargetOptions,
+): NewNode & { config: NodeConfig } {
+  return { nodeId: config.nodeId, isBroker: config.isBroker, config, extraBroker };
 }
 
 /** Returns whether a file, the options or the environment configure a node. */

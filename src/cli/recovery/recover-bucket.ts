@@ -1,7 +1,9 @@
 import { prepareRecovery } from "../../backup/bucket/takeover.js";
+import type { NewCluster } from "../../backup/new-cluster.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { storeOf } from "../../runtime/tiers/store.js";
 import { setTimeout, wallMs } from "../../runtime/time/real-time.js";
+import { otherNodesAdvice, otherNodesOptions, upCommand } from "../backup/next-steps.js";
 import { chooseTarget } from "../backup/target.js";
 import { canConfirm, confirmPlan } from "../confirm.js";
 import { withCommandPrefix } from "../invocation.js";
@@ -39,20 +41,21 @@ export async function recoverFromBucket(options: BucketOptions): Promise<void> {
     nodes: [] as readonly number[],
     directories: [] as readonly string[],
   };
+  let cluster: NewCluster | null = null;
   try {
     if (target !== null) {
       await confirmPlan(text, options);
-      written = { recoveredClusterId: recovery.plan.recoveredClusterId, ...(await target.write(recovery)) };
+      const { cluster: judged, ...restored } = await target.write(recovery);
+      [written, cluster] = [{ recoveredClusterId: recovery.plan.recoveredClusterId, ...restored }, judged];
     }
   } finally {
-    if (options.json) printJson({ ...summary, ...written });
+    if (options.json) printJson({ ...summary, ...written, protectionLosses: cluster?.protection.losses });
   }
   if (target !== null && !options.json) {
-    const secure = summary.users + summary.acls > 0 ? " --secure" : "";
     const next =
       dataDir === undefined
-        ? "Run this command for each of its other nodes, and start them all."
-        : `Start it with \`holdfast up --data-dir ${dataDir}${secure}\` and the configs of tiered storage.`;
+        ? `Run this command for each of its other nodes${otherNodesOptions(options)}, and start them all.${otherNodesAdvice(options, cluster)}`
+        : `Start it with \`${upCommand(dataDir, recovery.image)}\` and the configs of tiered storage.`;
     const where = written.directories.join(", ");
     print(withCommandPrefix(`\nRecovered cluster ${written.recoveredClusterId} into ${where}.\n${next}`));
   }

@@ -25,6 +25,7 @@ export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation 
 
 export interface BucketOptions extends NodeChoice, Confirmation, InitialControllers {
   readonly fromBucket?: boolean;
+  readonly extraBroker?: boolean;
   readonly set: readonly string[];
   readonly json?: boolean;
 }

@@ -5,7 +5,7 @@ import { environmentProperties } from "../config/environment.js";
 import { clientAuthOf, ListenerValues } from "../config/listener-values.js";
 import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.js";
 import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.js";
-import type { Endpoint, MetadataImage } from "../metadata/image.js";
+import type { Endpoint } from "../metadata/image.js";
 import { describeJvmRestrictions } from "./jvm-restrictions.js";
 
 export const ALLOW_WEAKER_ACCESS = "holdfast.allow.weaker.access";
@@ -21,13 +21,54 @@ export interface ProtectionChanges {
   readonly doubts: string[];
 }
 
-type Registrations = ReadonlyMap<number, { readonly listeners: ReadonlyMap<string, Endpoint> }>;
+export type Registrations = ReadonlyMap<number, { readonly listeners: ReadonlyMap<string, Endpoint> }>;
 
+/** The part of the metadata that shows how a cluster is protected. */
+export interface RecordedProtection {
+  readonly cluster: { readonly brokers: Registrations; readonly controllers: Registrations };
+  readonly acls: { readonly size: number };
+  readonly scram: { readonly size: number };
+}
+
+/** Compares a config with the metadata in Apache Kafka's directories. */
 export function compareProtection(
   config: NodeConfig,
-  image: MetadataImage,
+  image: RecordedProtection,
   environment: ConfigFiles["environment"] = {},
 ): ProtectionChanges {
+  const otherRules = config.listeners
+    .filter((each) => requiresCertificate(config, each))
+    .map(
+      ({ name }) =>
+        `The listener ${name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`,
+    );
+  return {
+    losses: [...findLosses(config, image), ...describeJvmRestrictions(config, environment)],
+    doubts: [...otherRules, ...findDoubts(config, image), ...findOtherReadings(config, environment)],
+  };
+}
+
+/** Compares the config of a restored or promoted node with the metadata of its source. */
+export function compareWithSource(config: NodeConfig, source: RecordedProtection): ProtectionChanges {
+  const [losses, doubts] = [findLosses(config, source), findDoubts(config, source)];
+  const former = formerListeners(source.cluster.brokers, config.nodeId);
+  const open = config.listeners.find((each) => !usesTls(each.securityProtocol) || !requiresLogin(config, each));
+  // The backup of another Kafka has no listeners.
+  if (former.length === 0 && open !== undefined)
+    doubts.push(`The backup does not record the listeners, and ${describe(open)} lacks TLS or logins.`);
+  const hadPrincipals = former.some(({ securityProtocol: each }) => usesSasl(each) || usesTls(each));
+  if (hadPrincipals && source.acls.size === 0 && !hasAuthorizer(config))
+    doubts.push(
+      "This node has no authorizer.class.name. If the source had one, it may have admitted only super.users.",
+    );
+  return { losses, doubts };
+}
+
+function hasAuthorizer(config: NodeConfig): boolean {
+  return config.text("authorizer.class.name") !== "";
+}
+
+function findLosses(config: NodeConfig, image: RecordedProtection): string[] {
   const isForControllers = ({ name }: ListenerConfig): boolean => config.controllerListenerNames.includes(name);
   // A registration has the advertised ports.
   const all = config.listeners.map((own) => config.advertisedListeners.find(({ name }) => name === own.name) ?? own);
@@ -35,22 +76,22 @@ export function compareProtection(
   const losses = [
     ...listenerLosses(config, forClients, formerListeners(image.cluster.brokers, config.nodeId)),
     ...listenerLosses(config, all.filter(isForControllers), formerListeners(image.cluster.controllers, config.nodeId)),
-    ...describeJvmRestrictions(config, environment),
   ];
-  if (image.acls.size > 0 && config.text("authorizer.class.name") === "")
+  if (image.acls.size > 0 && !hasAuthorizer(config))
     losses.push(`The cluster has ${counted(image.acls.size, "ACL")}, but this node has no authorizer.class.name.`);
-  return { losses, doubts: [...findDoubts(config, image), ...findOtherReadings(config, environment)] };
+  return losses;
 }
 
 /** Returns the listeners of a node's last registration. If it has none, those of its peers stand in. */
 function formerListeners(registrations: Registrations, nodeId: number): ListenerConfig[] {
   const own = registrations.get(nodeId);
-  return (own === undefined ? [...registrations.values()] : [own]).flatMap(({ listeners }) =>
-    [...listeners].map(([name, each]) => ({
-      ...each,
-      name,
-      securityProtocol: each.securityProtocol as SecurityProtocol,
-    })),
+  return (own === undefined || own.listeners.size === 0 ? [...registrations.values()] : [own]).flatMap(
+    ({ listeners }) =>
+      [...listeners].map(([name, each]) => ({
+        ...each,
+        name,
+        securityProtocol: each.securityProtocol as SecurityProtocol,
+      })),
   );
 }
 
@@ -94,11 +135,9 @@ function describe({ name, securityProtocol, port }: ListenerConfig): string {
   return `${name} (${PROTOCOL_NAMES[securityProtocol]}, port ${port})`;
 }
 
-function findDoubts(config: NodeConfig, { acls, scram }: MetadataImage): string[] {
+function findDoubts(config: NodeConfig, { acls, scram }: RecordedProtection): string[] {
   const doubts = config.listeners.flatMap((each) => {
-    if (requiresCertificate(config, each))
-      return `The listener ${each.name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`;
-    if (!usesTls(each.securityProtocol) || usesSasl(each.securityProtocol)) return [];
+    if (!usesTls(each.securityProtocol) || requiresLogin(config, each)) return [];
     return `The listener ${each.name} admits clients without a certificate (ssl.client.auth).`;
   });
   const acceptsScram = config.listeners

@@ -6,8 +6,11 @@ import { ProtocolError } from "../../core/protocol/protocol-error.js";
 import {
   ALLOW_WEAKER_ACCESS,
   compareProtection,
+  compareWithSource,
+  type ProtectionChanges,
   WEAKER_ACCESS_REMEDY,
 } from "../../core/security/recorded-protection.js";
+import { parseSourceProtection, sourceProtectionPath } from "../../core/security/source-protection.js";
 import { metadataLogPath, salvageMetadata } from "../../core/server/recovery/metadata-salvage.js";
 import { directoryVerdict } from "../../core/storage/directories/directory-verdict.js";
 import { META_PROPERTIES, readVersionStamp } from "../../core/storage/directories/meta-properties.js";
@@ -43,9 +46,40 @@ export function requireRecordedProtection(ports: Ports, config: NodeConfig, othe
     requireNoPartitions(ports, config);
     return;
   }
-  const { losses: recorded, doubts } = compareProtection(config, image, process.env);
-  const losses = [...recorded, ...otherLosses];
-  if (losses.length > 0 && !config.boolean(ALLOW_WEAKER_ACCESS)) {
+  const { losses, doubts } = compareProtection(config, image, process.env);
+  judge(ports, config, { losses: [...losses, ...otherLosses], doubts }, true);
+}
+
+/**
+ * Compares the config of a restored node that has never been ready with its source. Throws a StartFailure if the
+ * restore had a config that kept the protection, and this one does not.
+ */
+export function requireSourceProtection(ports: Ports, config: NodeConfig): void {
+  const path = sourceProtectionPath(config);
+  onSourceFile(ports, path, () => {
+    const source = parseSourceProtection(new TextDecoder().decode(ports.disk.readFile(path)));
+    if (source === null) ports.logger.warn("The record of the source's protection is damaged.", { path });
+    else judge(ports, config, compareWithSource(config, source), source.wasKept);
+  });
+}
+
+/** Call this when the node is ready. */
+export function forgetSourceProtection(ports: Ports, config: NodeConfig): void {
+  const path = sourceProtectionPath(config);
+  onSourceFile(ports, path, () => ports.disk.remove(path));
+}
+
+function onSourceFile({ disk, logger }: Ports, path: string, use: () => void): void {
+  try {
+    if (disk.exists(path)) use();
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    logger.warn("The record of the source's protection cannot be used.", { path, error: error.message });
+  }
+}
+
+function judge(ports: Ports, config: NodeConfig, { losses, doubts }: ProtectionChanges, mayRefuse: boolean): void {
+  if (mayRefuse && losses.length > 0 && !config.boolean(ALLOW_WEAKER_ACCESS)) {
     const text = `This config would serve the data with less protection than it had. ${losses.join(" ")}`;
     throw new StartFailure(`${text} ${WEAKER_ACCESS_REMEDY}`, ExitCode.failure);
   }

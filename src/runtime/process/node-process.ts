@@ -27,7 +27,12 @@ import { RELEASE } from "../release.js";
 import { LongTurnLog } from "../time/long-turn-log.js";
 import { performance } from "../time/real-time.js";
 import { SkippingClock } from "../time/skipping-clock.js";
-import { isAdoption, requireRecordedProtection } from "./adoption-check.js";
+import {
+  forgetSourceProtection,
+  isAdoption,
+  requireRecordedProtection,
+  requireSourceProtection,
+} from "./adoption-check.js";
 import { AuditFile } from "./audit-file.js";
 import { containsBugs, crashReport } from "./bugs.js";
 import { machineProblem, reportEnd } from "./end-report.js";
@@ -91,6 +96,7 @@ export class NodeProcess {
    */
   constructor(options: ServeOptions, onReady: (config: NodeConfig) => void) {
     this.onReady = () => {
+      forgetSourceProtection(this.ports, this.config);
       onReady(this.config);
       options.onReady?.(this.config, this.ports.logger);
     };
@@ -117,6 +123,7 @@ export class NodeProcess {
     if (isAdoption(this.ports.disk, this.config))
       requireRecordedProtection(this.ports, this.config, options.lostSettings);
     else if (options.hasUnusedConfig) requireRecordedProtection(this.ports, this.config);
+    requireSourceProtection(this.ports, this.config);
     if (options.clusterId !== undefined) {
       const { disk } = this.ports;
       const hasQuorum = options.initialControllers !== undefined;

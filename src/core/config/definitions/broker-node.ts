@@ -297,7 +297,7 @@ export const brokerNode = [
     "holdfast.allow.weaker.access",
     false,
     "low",
-    "Whether a node may start on Apache Kafka's data although it lacks TLS, logins or an authorizer that the metadata records.",
+    "Whether a node may be promoted, or start on restored data or Apache Kafka's, although it lacks TLS, logins or an authorizer that the metadata records.",
   ),
   text(
     "holdfast.force.configs",

@@ -131,6 +131,15 @@ const FILES = {
     holds: "an unfinished restore, on which no node starts",
     absent: "normal",
   },
+  protection: {
+    name: "holdfast.protection",
+    place: "directory",
+    shape: "constant",
+    exists: "sometimes",
+    holds: "the listeners and the number of ACLs of a restored node's source, until the node has been ready",
+    absent: "normal",
+    damaged: "as if absent, with a warning",
+  },
   unseeded: {
     name: "holdfast.unseeded",
     place: "directory",

@@ -1,0 +1,70 @@
+import type { MetadataImage } from "../../core/metadata/image.js";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
+import { ALLOW_WEAKER_ACCESS } from "../../core/security/recorded-protection.js";
+import type { InitialVoters } from "../../core/server/format.js";
+import { Failure } from "../../runtime/failure.js";
+import type { NewCluster } from "../new-cluster.js";
+import type { Service } from "../service.js";
+import type { PromotedNodes } from "./promoted-nodes.js";
+import { clusterOf, type Site } from "./standby.js";
+
+/** Judges the cluster that a node's promotion would give, and says each finding once. */
+export class Review {
+  private readonly site: Site;
+  private readonly service: Service;
+  private readonly initialVoters: InitialVoters | null;
+  /** The names in --add-scram. */
+  private readonly users: readonly string[];
+  private readonly said = new Set<string>();
+  private cluster: NewCluster | null = null;
+
+  constructor(
+    site: Site,
+    service: Service,
+    { initialVoters, users = [] }: { initialVoters: InitialVoters | null; users?: readonly MetadataRecord[] },
+  ) {
+    this.site = site;
+    this.service = service;
+    this.initialVoters = initialVoters;
+    this.users = users.flatMap(({ kind, value }) => (kind === "UserScramCredentialRecord" ? value.name : []));
+  }
+
+  /** Throws a `Failure` if the node does not fit the metadata. */
+  judge(image: MetadataImage): void {
+    const cluster = clusterOf(this.site, image, this.initialVoters);
+    this.cluster = cluster;
+    cluster.requireRole();
+    const protection = cluster.describeProtection();
+    if (cluster.unacceptedLosses.length > 0) {
+      const advice = `Give it that protection, or add --set ${ALLOW_WEAKER_ACCESS}=true.`;
+      throw new Failure(`${protection[0]} It was not promoted.`, advice);
+    }
+    for (const text of [cluster.describeNodes(), ...protection]) this.say(text);
+  }
+
+  /** Call this after `judge`. If it `mayRefuse`, throws a `Failure` for a node that could never join the others. */
+  async compareWith(promoted: PromotedNodes, mayRefuse: boolean): Promise<void> {
+    for (const { problem, isFinal } of await promoted.differences(this.cluster as NewCluster, this.users)) {
+      if (isFinal && mayRefuse) throw problem;
+      this.say(isFinal ? problem.message : `${problem.message} ${problem.advice}`);
+    }
+  }
+
+  /** Adds the node to the list, and compares it with those that were promoted meanwhile. */
+  async enter(promoted: PromotedNodes): Promise<void> {
+    try {
+      await promoted.add(this.cluster as NewCluster, this.users);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      this.say(
+        `The place does not record this promotion, so never promote this node into empty directories. ${error.message}`,
+      );
+    }
+    await this.compareWith(promoted, false);
+  }
+
+  private say(text: string): void {
+    if (!this.said.has(text)) this.service.say(text);
+    this.said.add(text);
+  }
+}
