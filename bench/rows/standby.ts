@@ -7,7 +7,7 @@ const OF_SITE_LOSS: Record<StandbyFigure, Figure> = {
   megabytesPerSecond: ["the load on 1,000 partitions", "MB/s", ""],
   lostSeconds: ["lost with the site", "s", "≤ 10"],
   worstLostSeconds: ["lost at the worst time", "s", "≤ 10"],
-  requests: ["requests for each round or 8 MiB", "", "≤ 2"],
+  requests: ["requests for each round or 8 MiB", "", "≤ 2.5"],
   runMb: ["peak memory of run", "MB", "≤ 256"],
   followMb: ["peak memory of follow", "MB", "≤ 256"],
   commitMs: ["99th percentile of commits without run", "ms", ""],

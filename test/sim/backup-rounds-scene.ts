@@ -8,7 +8,9 @@ import { type Removal, RepositoryWriter } from "../../src/backup/repository-writ
 import { type Choice, openChosen } from "../../src/backup/rounds/choice.js";
 import type { Round } from "../../src/backup/rounds/round.js";
 import { RoundWriter } from "../../src/backup/rounds/round-writer.js";
+import { type RunOptions, runBackup } from "../../src/backup/rounds/run.js";
 import { Timeline } from "../../src/backup/rounds/timeline.js";
+import { Service } from "../../src/backup/service.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { isControl } from "../../src/core/protocol/records/batch.js";
 import { ControlType, parseControlType } from "../../src/core/protocol/records/control.js";
@@ -23,6 +25,12 @@ export const COMPACTED = {
   "min.cleanable.dirty.ratio": "0",
   "min.insync.replicas": "1",
 };
+
+export interface RunningBackup {
+  readonly said: readonly string[];
+  readonly written: readonly Round[];
+  stop(): Promise<Round>;
+}
 
 /** A `Scene` with a continuous backup, whose rounds and bases a test takes one by one. It also has the topic `t`. */
 export class RoundsScene {
@@ -90,6 +98,29 @@ export class RoundsScene {
     const context = { admin, source, intervalMs: 1000, persist, warn: (text: string) => void warnings.push(text) };
     this.writer = await RoundWriter.resume(context, await this.timeline());
     return this.writer;
+  }
+
+  /** Starts `holdfast backup run`, and waits for its first round. */
+  async run(options: Partial<RunOptions> = {}): Promise<RunningBackup> {
+    const { admin = this.admin, store = this.store } = options;
+    const [said, written] = [[] as string[], [] as Round[]];
+    const service = new Service(admin.runtime, (text) => said.push(text));
+    const times = { intervalMs: 5000, baseIntervalMs: 86_400_000, keepMs: Number.POSITIVE_INFINITY };
+    const { running } = await this.do(async () => {
+      const first = new Promise<void>((resolve) => {
+        options = { ...options, onRound: (round) => resolve(void written.push(round)) };
+      });
+      const source = new Cutter(admin, 10_000);
+      const running = runBackup({ admin, baseAdmin: admin, source, store, service, ...times, ...options });
+      await Promise.race([first, running]);
+      return { running };
+    });
+    const stop = (): Promise<Round> =>
+      this.do(() => {
+        service.stop();
+        return running;
+      });
+    return { said, written, stop };
   }
 
   /** Makes a base, calls `meanwhile` before it is adopted, and returns its first round. */

@@ -19,6 +19,8 @@ export interface Current {
   readonly base: Manifest;
   readonly logs: readonly RoundLog[];
   readonly cut: Cut;
+  /** The highest round that is known to lack an object; 0 if there is none. */
+  readonly lostRound: number;
 }
 
 /**
@@ -35,7 +37,8 @@ export async function rebase(
     new Map(logs.map((log) => [keyOf(log), log]));
   const [entries, older] = [byKey(current?.logs), byKey(current?.base.logs)];
   const [copied, leaders] = [byKey(fresh.cut.logs), byKey(current?.cut.logs)];
-  const result = byKey(current?.logs.filter(({ chunks }) => chunks === 0));
+  const lostRound = current?.lostRound ?? 0;
+  const result = byKey(current?.logs.filter(({ chunks, since }) => chunks === 0 && since > lostRound));
   for (const saved of fresh.manifest.logs) {
     const key = keyOf(saved);
     const { start, end, chunks } = saved;
@@ -46,10 +49,12 @@ export async function rebase(
     const used = older.get(key)?.chunks.slice(0, entry.chunks) ?? [];
     if (!copied.has(key)) {
       // The partition was offline, so the rounds have more of it than the base.
-      if (used.every(({ sha256 }, at) => sha256 === chunks.at(at)?.sha256)) result.set(key, entry);
+      if (entry.since > lostRound && used.every(({ sha256 }, at) => sha256 === chunks.at(at)?.sha256))
+        result.set(key, entry);
       continue;
     }
-    if (entry.end < end || entry.cleanedIn >= fresh.fromRound) continue;
+    const since = entry.end === end ? next : Math.max(entry.since, fresh.fromRound);
+    if (entry.end < end || entry.cleanedIn >= fresh.fromRound || since <= lostRound) continue;
     if (entry.leaderEpoch !== leaderEpoch && !(await hasChunk(reader, leaders.get(key), entry, chunks.at(-1))))
       continue;
     const cleanedAmong = (all: readonly Chunk[]): string =>
@@ -60,7 +65,7 @@ export async function rebase(
       ...(entry.end === end && chunks.length > 0 && { lastCrc: chunks[chunks.length - 1].lastCrc }),
       start: Math.max(entry.start, start),
       chunks: chunks.length,
-      since: entry.end === end ? next : Math.max(entry.since, fresh.fromRound),
+      since,
       copy: hasSameBytes ? entry.copy : newCopyId(),
       cleanedIn: 0,
     });

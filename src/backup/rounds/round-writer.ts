@@ -23,6 +23,7 @@ import {
   momentText,
   type Piece,
   partName,
+  partSum,
   type Round,
   type RoundLog,
   seal,
@@ -62,8 +63,10 @@ export class RoundWriter {
   cut: Cut | null = null;
   /** Whether a log has diverged since this was last reset. */
   hasDiverged = false;
+  /** The highest round that is known to lack an object, so that no new chain may build on it; 0 if there is none. */
+  lostRound = 0;
+  readonly rounds: RoundStore;
   private readonly context: WriterContext;
-  private readonly rounds: RoundStore;
   private readonly logReader: LogReader;
   private readonly reader: RoundReader;
   private readonly buffers: Uint8Array[] = [];
@@ -108,9 +111,12 @@ export class RoundWriter {
   async adopt(fresh: NewBase): Promise<void> {
     const { state, cut, next, logReader } = this;
     const { manifest: base } = fresh;
-    const logs = await rebase(fresh, state && cut && { ...state, cut }, next, logReader);
+    const logs = await rebase(fresh, state && cut && { ...state, cut, lostRound: this.lostRound }, next, logReader);
     const first = logs.reduce((lowest, { since }) => Math.min(lowest, since), next);
-    const chain = { base: base.id, baseToken: base.restoredClusterId, first, last: next - 1, spans: [], hold: null };
+    const { since = next, sums = {} } = state?.chain.parts ?? {};
+    const parts = { since, sums: Object.fromEntries(Object.entries(sums).filter(([round]) => Number(round) >= first)) };
+    const baseToken = base.restoredClusterId;
+    const chain: Chain = { base: base.id, baseToken, first, last: next - 1, spans: [], hold: null, parts };
     for (const each of [this.last?.chain ?? [], chain].flat())
       await this.context.persist(() => this.rounds.repository.store.put(chainName(each.base), seal(each)));
     logReader.highestProducerId = Math.max(logReader.highestProducerId, base.highestProducerId ?? -1);
@@ -146,7 +152,14 @@ export class RoundWriter {
     if (isIdle && this.wasIdle && !isLast && Math.abs(takenAt - last.takenAt) < IDLE_MS) return null;
     const span = { first: number, last: number, from: takenAt, to: takenAt, isComplete: flaw === null };
     const spans = withSpan(state.chain.spans, span, intervalMs);
-    const chain = { ...state.chain, last: number, spans, hold: holdAfter(state.chain.hold, state, reading) };
+    const { since = number, sums = {} } = state.chain.parts ?? {};
+    const chain: Chain = {
+      ...state.chain,
+      last: number,
+      spans,
+      hold: holdAfter(state.chain.hold, state, reading),
+      parts: { since, sums: parts.length === 0 ? sums : { ...sums, [number]: partSum(parts) } },
+    };
     const round: Round = {
       kind: "round",
       number,

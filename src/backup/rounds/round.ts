@@ -64,6 +64,11 @@ export interface Chain {
   readonly last: number;
   readonly spans: readonly Span[];
   readonly hold: Hold | null;
+  /**
+   * The `partSum` of each round from `since` on that has parts, so that a listing shows whether they exist. Earlier
+   * releases lack this field.
+   */
+  readonly parts?: { readonly since: number; readonly sums: Readonly<Record<number, number>> };
 }
 
 /** Consecutive batches of `logs[log]` in `parts[part]`, or in the round's own body if there is no such part. */
@@ -111,6 +116,11 @@ export function roundName(number: number): string {
 
 export function partName(number: number, { sha256 }: StoredObject): string {
   return `${roundName(number)}.${sha256}`;
+}
+
+/** Returns a checksum of the names and sizes of a round's parts; 0 if there are none. */
+export function partSum(parts: readonly StoredObject[]): number {
+  return parts.reduce((sum, { sha256, bytes }) => sum + Number.parseInt(sha256.slice(0, 8), 16) + bytes, 0);
 }
 
 /** Returns the number of the round to which an object belongs; NaN if it is not ours. */
@@ -171,7 +181,8 @@ export function parseRound(bytes: Uint8Array): Stored<Round | EndMark> | null {
   });
 }
 
-export function isValidChain({ base, first, last, spans }: Chain): boolean {
+export function isValidChain({ base, first, last, spans, parts }: Chain): boolean {
+  if (parts !== undefined && !areCounts(parts.since, ...Object.values(parts.sums))) return false;
   return areCounts(base, first, last) && spans.every((span) => areCounts(span.first, span.last, span.from, span.to));
 }
 

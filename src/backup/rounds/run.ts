@@ -6,19 +6,21 @@ import { lacks } from "../../admin/backup/manifest.js";
 import { formatBytes } from "../../core/base/text.js";
 import { Failure } from "../../runtime/failure.js";
 import { createBackup } from "../create.js";
-import { Repository } from "../repository.js";
+import { type Damage, Repository } from "../repository.js";
 import { RepositoryWriter, requireOwner } from "../repository-writer.js";
 import { requireRestorable } from "../restored-records.js";
 import { Room } from "../room.js";
 import type { Service } from "../service.js";
 import { type BackupStore, PlaceFull, STAMP } from "../store.js";
+import { Audit } from "./audit.js";
 import type { NewBase } from "./rebase.js";
-import { momentText, type Round } from "./round.js";
+import { momentText, type Round, roundNumberOf } from "./round.js";
 import { BackupEnded, RoundWriter } from "./round-writer.js";
 import { Timeline } from "./timeline.js";
 
 const RETRY_MS = 1000;
-const REPORT_MS = 60_000;
+/** Shortest time between two bases that replace missing objects, in ms. */
+const REPLACEMENT_MS = 60_000;
 const FIRST_BASE_RETRY_MS = 5000;
 /** Time for which a round waits for a partition's new leader before it is written as incomplete, in ms. */
 export const ROUND_PATIENCE_MS = 10_000;
@@ -69,20 +71,23 @@ class Run {
   private readonly options: RunOptions;
   private readonly writer: RoundWriter;
   private readonly room: Room;
-  /** The base or removal, and the report, that are running next to the rounds. */
+  private readonly audit: Audit;
+  /** The base or removal, and the audit with its report, that are running next to the rounds. */
   private readonly jobs = new Map<"base" | "report", Promise<void>>();
   /** The errors of jobs that end the run. */
   private readonly fatal: unknown[] = [];
   private fresh: NewBase | null = null;
   private baseDueMs: number;
   private baseRetryMs = FIRST_BASE_RETRY_MS;
-  private reportDueMs = Number.NEGATIVE_INFINITY;
+  private replacedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: RunOptions, writer: RoundWriter, room: Room) {
-    const { service, baseIntervalMs } = options;
+    const { service, intervalMs, baseIntervalMs } = options;
     this.options = options;
     this.writer = writer;
     this.room = room;
+    const [report, onMissing] = [this.report.bind(this), this.replaceMissing.bind(this)];
+    this.audit = new Audit({ service, intervalMs, report, onMissing }, writer.rounds);
     const ageMs = writer.base === null ? baseIntervalMs : Math.max(0, service.time.wallMs() - writer.base.takenAt);
     this.baseDueMs = service.monotonicMs() + baseIntervalMs - ageMs;
   }
@@ -90,7 +95,10 @@ class Run {
   async run(): Promise<Round> {
     try {
       await this.makeFirstBase();
-      return await this.writeRounds();
+      const last = await this.writeRounds();
+      await this.jobs.get("report");
+      await this.audit.checkLast(last);
+      return last;
     } finally {
       this.options.service.stop();
       await Promise.all(this.jobs.values());
@@ -119,7 +127,7 @@ class Run {
       if (this.fatal.length > 0) throw this.fatal[0];
       if (round !== null && isLast) return round;
       if (!this.jobs.has("base") && this.fresh === null) {
-        if (isRemovalDue) void this.start("base", () => this.removeExpired());
+        if (isRemovalDue) void this.start("base", () => this.tidy());
         else if (writer.hasDiverged || service.monotonicMs() >= this.baseDueMs)
           void this.start("base", () => this.makeBase());
         isRemovalDue = false;
@@ -137,19 +145,24 @@ class Run {
   }
 
   private onRound(round: Round): void {
-    const { service, baseAdmin, intervalMs, onRound } = this.options;
+    const { service, onRound } = this.options;
     onRound?.(round);
-    if (round.flaw !== null) {
-      service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
-      return;
-    }
-    service.resolve("round", `The moments are complete from ${momentText(round.takenAt)} on.`);
-    if (this.options.source.isForeign || service.monotonicMs() < this.reportDueMs || this.jobs.has("report")) return;
-    this.reportDueMs = service.monotonicMs() + REPORT_MS;
-    void this.start("report", async () => {
-      const warning = await reportBackup(baseAdmin, round.takenAt, intervalMs);
-      if (warning !== null) service.warn("report", warning);
-    });
+    if (round.flaw !== null) service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
+    else service.resolve("round", `The moments are complete from ${momentText(round.takenAt)} on.`);
+    if (this.audit.isDue(round) && !this.jobs.has("report")) void this.start("report", () => this.audit.check(round));
+  }
+
+  private async report(takenAt: number | null): Promise<void> {
+    const { service, source, baseAdmin, intervalMs } = this.options;
+    const warning = source.isForeign ? null : await reportBackup(baseAdmin, takenAt ?? 1, intervalMs);
+    if (warning !== null) service.warn("report", warning);
+  }
+
+  private replaceMissing(missing: readonly Damage[]): void {
+    const { writer } = this;
+    for (const { object } of missing) writer.lostRound = Math.max(writer.lostRound, roundNumberOf(object) || 0);
+    this.replacedMs = Math.max(this.options.service.monotonicMs(), this.replacedMs + REPLACEMENT_MS);
+    this.baseDueMs = Math.min(this.baseDueMs, this.replacedMs);
   }
 
   private start(kind: "base" | "report", work: () => Promise<void>): Promise<void> {
@@ -191,8 +204,9 @@ class Run {
     }
   }
 
-  private async removeExpired(): Promise<void> {
+  private async tidy(): Promise<void> {
     const { cut } = this.writer;
     if (cut !== null) await this.room.removeExpired(cut.earliestMs);
+    if (!this.options.service.isStopping) await this.audit.checkEarlier();
   }
 }

@@ -2,6 +2,7 @@ import { objectsOf } from "../../admin/backup/manifest.js";
 import { Failure } from "../../runtime/failure.js";
 import { inParallel } from "../parallel.js";
 import { Damage, manifestName, objectName, type Repository } from "../repository.js";
+import { lastPresentMoment } from "./presence.js";
 import {
   CHAINS,
   type Chain,
@@ -16,6 +17,10 @@ import {
 } from "./round.js";
 import { type Head, RoundStore } from "./round-store.js";
 
+const MAX_SKIPPED_ROUNDS = 5;
+
+type Summaries = Pick<Timeline, "chains" | "damaged" | "recovered">;
+
 /** The moments of a continuous backup, as the chains' summaries and the newest round describe them. */
 export class Timeline {
   readonly rounds: RoundStore;
@@ -26,8 +31,11 @@ export class Timeline {
   readonly damaged: readonly string[];
   /** The chains that can be restored. */
   readonly live: readonly Chain[];
+  /** The chains whose summary is missing. Their last round has it too. */
+  readonly recovered: readonly Chain[];
 
-  private constructor(rounds: RoundStore, head: Head, chains: Chain[], damaged: string[], ids: readonly number[]) {
+  private constructor(rounds: RoundStore, head: Head, { chains, damaged, recovered }: Summaries, ids: number[]) {
+    this.recovered = recovered;
     this.rounds = rounds;
     this.head = head;
     this.chains = chains;
@@ -49,8 +57,33 @@ export class Timeline {
     const rounds = new RoundStore(repository);
     const head = await rounds.head(Math.max(0, ...[...byBase.values()].map(({ last }) => last)));
     if (head.round !== null) byBase.set(head.round.chain.base, head.round.chain);
+    const ids = byBase.size === 0 ? [] : await repository.ids();
     const chains = [...byBase.values()].sort((a, b) => a.base - b.base);
-    return new Timeline(rounds, head, chains, damaged, chains.length === 0 ? [] : await repository.ids());
+    const unsummarized = ids.filter((id) => !names.includes(chainName(id)));
+    for (let at = chains.length - 1; at >= 0; at--) {
+      const before = await Timeline.chainBetween(rounds, chains[at - 1], chains[at], unsummarized);
+      if (before !== null) chains.splice(at++, 0, before);
+    }
+    const recovered = chains.filter(({ base }) => unsummarized.includes(base));
+    return new Timeline(rounds, head, { chains, damaged, recovered }, ids);
+  }
+
+  /** Returns the chain of one of the `candidates` that ends just before `next`; null if there is none. */
+  static async chainBetween(
+    rounds: RoundStore,
+    previous: Chain | undefined,
+    next: Chain,
+    candidates: readonly number[],
+  ): Promise<Chain | null> {
+    const between = candidates.filter((id) => id > (previous?.base ?? 0) && id < next.base);
+    const [above, last] = [previous?.last ?? 0, (next.spans[0]?.first ?? next.last + 1) - 1];
+    // The last rounds may be missing too.
+    for (let number = last; between.length > 0 && number > Math.max(above, last - MAX_SKIPPED_ROUNDS); number--) {
+      const found = await rounds.find(number);
+      if (found instanceof Damage) continue;
+      return found.kind === "round" && between.includes(found.chain.base) ? found.chain : null;
+    }
+    return null;
   }
 
   get spans(): Span[] {
@@ -98,15 +131,14 @@ export class Timeline {
   }
 
   private async lastGoodBefore(object: string): Promise<number | null> {
-    const number = roundNumberOf(object) || Number.POSITIVE_INFINITY;
-    let good: Span | undefined;
-    for (const { base, spans } of this.live) {
-      if (number === Number.POSITIVE_INFINITY && (await this.needs(base, object))) break;
-      good = spans.findLast(({ first, isComplete }) => isComplete && first < number) ?? good;
+    const number = roundNumberOf(object);
+    if (number > 0) return lastPresentMoment(this.rounds, this.live, number);
+    const earlier: Chain[] = [];
+    for (const chain of this.live) {
+      if (await this.needs(chain.base, object)) break;
+      earlier.push(chain);
     }
-    if (good === undefined || good.last < number) return good?.to ?? null;
-    const before = await this.rounds.find(number - 1);
-    return before instanceof Damage ? this.lastGoodBefore(before.object) : before.takenAt;
+    return lastPresentMoment(this.rounds, earlier);
   }
 
   private async needs(base: number, object: string): Promise<boolean> {

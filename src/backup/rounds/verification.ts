@@ -2,42 +2,61 @@ import { objectsOf } from "../../admin/backup/manifest.js";
 import type { Failure } from "../../runtime/failure.js";
 import { inParallel } from "../parallel.js";
 import { Damage, manifestName } from "../repository.js";
-import { partName, roundName } from "./round.js";
+import { distinct } from "./presence.js";
+import { type Chain, partName, roundName } from "./round.js";
+import type { RoundStore } from "./round-store.js";
 import type { Timeline } from "./timeline.js";
 
-/** Reads each object that any moment needs. Returns the first problem of each chain. */
+/** Reads each object that any moment needs. Returns all problems; the first of each chain names the last good moment. */
 export async function verifyTimeline(timeline: Timeline, onProgress: (bytes: number) => void): Promise<string[]> {
   const { rounds, head } = timeline;
+  const groups = timeline.damaged.map((name) => [new Damage(name, "damaged")]);
+  const checked = new Set<string>();
+  for (const chain of timeline.live) groups.push(await verifyChain(rounds, chain, checked, onProgress));
+  if (head.damage !== null) groups.push([head.damage]);
+  const firsts = new Set(groups.map((group) => group[0]?.object));
+  const problems: string[] = [];
+  for (const damage of distinct(groups.flat())) {
+    const advice = firsts.has(damage.object) ? ` ${((await timeline.explain(damage)) as Failure).advice}` : "";
+    problems.push(damage.message + advice);
+  }
+  return problems;
+}
+
+/** `checked` has the hashes of the bases' objects that have been read. */
+async function verifyChain(
+  rounds: RoundStore,
+  { base, baseToken, first, last }: Chain,
+  checked: Set<string>,
+  onProgress: (bytes: number) => void,
+): Promise<Damage[]> {
   const { repository } = rounds;
   const { lanes = 1 } = repository.store;
-  const found = timeline.damaged.map((name) => new Damage(name, "damaged"));
-  const checked = new Set<string>();
-  for (const { base, baseToken, first, last } of timeline.live) {
-    try {
-      const manifest = await repository.manifest(base);
-      if (manifest?.restoredClusterId !== baseToken) throw new Damage(manifestName(base), "damaged or missing");
-      await inParallel(objectsOf(manifest), lanes, async (object) => {
-        if (!checked.has(object.sha256)) onProgress((await repository.read(object, "")).length);
-        checked.add(object.sha256);
-      });
-      for (let number = first, hash = ""; number <= last; number++) {
-        const round = await rounds.read(number);
-        if (hash !== "" && round.previous !== hash) throw new Damage(roundName(number - 1), "foreign");
-        hash = round.hash;
-        onProgress(round.body.length);
-        await inParallel(round.parts, lanes, async (part) =>
-          onProgress((await repository.read(part, "", partName(number, part))).length),
-        );
-      }
-    } catch (error) {
-      if (!(error instanceof Damage)) throw error;
-      found.push(error);
-    }
+  const found: Damage[] = [];
+  const collect = (error: unknown): null => {
+    if (!(error instanceof Damage)) throw error;
+    found.push(error);
+    return null;
+  };
+  const check = (reading: Promise<Uint8Array>): Promise<unknown> =>
+    reading.then(({ length }) => onProgress(length), collect);
+  const manifest = await repository.manifest(base);
+  if (manifest?.restoredClusterId !== baseToken) found.push(new Damage(manifestName(base), "damaged or missing"));
+  else {
+    await inParallel(objectsOf(manifest), lanes, async (object) => {
+      if (checked.has(object.sha256)) return;
+      checked.add(object.sha256);
+      await check(repository.read(object, ""));
+    });
   }
-  const problems = new Set<string>();
-  for (const damage of found.concat(head.damage ?? [])) {
-    const { message, advice } = (await timeline.explain(damage)) as Failure;
-    problems.add(`${message} ${advice}`);
+  for (let number = first, hash = ""; number <= last; number++) {
+    const round = await rounds.read(number).catch(collect);
+    if (round !== null && hash !== "" && round.previous !== hash)
+      found.push(new Damage(roundName(number - 1), "foreign"));
+    hash = round?.hash ?? "";
+    if (round === null) continue;
+    onProgress(round.body.length);
+    await inParallel(round.parts, lanes, (part) => check(repository.read(part, "", partName(number, part))));
   }
-  return [...problems];
+  return found;
 }

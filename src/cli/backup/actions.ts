@@ -1,8 +1,9 @@
 import { reportBackup } from "../../admin/backup/backup-report.js";
 import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.js";
-import { DAMAGE_ADVICE, Repository } from "../../backup/repository.js";
+import { DAMAGE_ADVICE, Damage, Repository } from "../../backup/repository.js";
 import { lossesIn } from "../../backup/rotation.js";
-import { momentText, type Span } from "../../backup/rounds/round.js";
+import { distinct, Presence, presentMoments } from "../../backup/rounds/presence.js";
+import { chainName, momentText, type Span } from "../../backup/rounds/round.js";
 import { Timeline, withSpan } from "../../backup/rounds/timeline.js";
 import { verifyTimeline } from "../../backup/rounds/verification.js";
 import { formatBytes } from "../../console/units.js";
@@ -67,12 +68,20 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
   const backups = manifests.map(summaryOf);
   const losses = lossesIn(manifests);
   const rows = backups.map(({ id, takenAt, topics, bytes }) => [id, momentText(takenAt), topics, formatBytes(bytes)]);
-  const { spans, head, live } = await Timeline.read(repository);
+  const timeline = await Timeline.read(repository);
+  const { head, live } = timeline;
+  const presence = new Presence(timeline.rounds);
+  const { spans, missing: inMoments } = await presentMoments(timeline, presence);
+  const inBackups = new Map<number, Damage[]>();
+  for (const manifest of manifests) inBackups.set(manifest.id, await presence.missingInBackup(manifest));
+  const unusable = timeline.damaged.map((name) => new Damage(name, "damaged"));
+  const missing = distinct([...[...inBackups.values()].flat(), ...inMoments, ...unusable].concat(head.damage ?? []));
+  const missingFiles = missing.map(({ object }) => object);
   const moments = spans
     .reduce((joined: Span[], span) => withSpan(joined, span, head.round?.intervalMs ?? 0), [])
     .map(({ from, to, isComplete }) => ({ from, to, isComplete }));
   const promoted = head.mark && { takenAt: head.mark.takenAt, restoredClusterId: head.mark.restoredClusterId };
-  if (options.json) printJson({ backups, damaged, losses, moments, promoted });
+  if (options.json) printJson({ backups, damaged, losses, moments, promoted, missingFiles });
   else print(rows.length === 0 ? "No backups." : table(["ID", "TAKEN", "TOPICS", "SIZE"], rows));
   if (moments.length > 0 && !options.json) {
     const times = moments.map(({ from, to, isComplete }) => [
@@ -81,10 +90,13 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
       isComplete ? "yes" : "no",
     ]);
     print(`\n${table(["MOMENTS FROM", "TO", "COMPLETE"], times)}`);
-    note("This list comes from summaries. `holdfast backup verify` checks the files.");
+    note("These moments have their files. `holdfast backup verify` checks the contents.");
   }
   if (head.round?.flaw) note(`The newest moment is incomplete, because ${head.round.flaw}.`);
-  if (head.damage !== null) note(head.damage.message);
+  for (const { message } of missing) note(message);
+  for (const [id, { length }] of inBackups) if (length > 0) note(`Backup ${id} lacks files, and cannot be restored.`);
+  if (inMoments.length > 0) note("The moments that lack files are not listed. `holdfast backup verify` names all.");
+  noteRecovered(timeline);
   if (promoted !== null) note(promotedText(promoted));
   for (const { base, hold } of live)
     if (hold !== null) note(`The moments after backup ${base} are the last with ${hold.what}.`);
@@ -97,6 +109,7 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
   const timeline = await timelineOf(directory);
   const checksAll = options.id === undefined && options.at === undefined && timeline.head.number > 0;
   const damage = checksAll ? await verifyTimeline(timeline, progress("Checked")) : [];
+  noteRecovered(timeline);
   if (damage.length > 0) {
     if (options.json) printJson({ problems: damage });
     else print(damage.join("\n"));
@@ -118,4 +131,9 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
     throw new Failure(`Backup ${manifest.id} is damaged in ${counted(problems.length, "partition")}.`, DAMAGE_ADVICE);
   if (flawOf(manifest) !== null)
     throw new Failure(incompleteText(manifest, round), "Make a new one when that has changed.");
+}
+
+function noteRecovered({ recovered }: Timeline): void {
+  for (const { base } of recovered)
+    note(`${chainName(base)} is missing. The rounds have a copy, which \`holdfast backup run\` stores again.`);
 }

@@ -1,3 +1,4 @@
+import { LastMomentLost } from "../../backup/rounds/audit.js";
 import { momentText, type Round } from "../../backup/rounds/round.js";
 import { ROUND_PATIENCE_MS, runBackup } from "../../backup/rounds/run.js";
 import { Failure } from "../../runtime/failure.js";
@@ -41,7 +42,8 @@ export async function run(place: string, options: RunOptions): Promise<void> {
       return runBackup({ admin, baseAdmin, source, store, service, ...times, onRound, onProgress: copied });
     }),
   ).catch((error: unknown) => {
-    if (completeMs > 0) note(`The last complete moment is ${momentText(completeMs)}.`);
+    if (completeMs > 0 && !(error instanceof LastMomentLost))
+      note(`The last complete moment is ${momentText(completeMs)}.`);
     throw error;
   });
   if (flaw !== null)

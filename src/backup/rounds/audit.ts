@@ -1,0 +1,133 @@
+import type { StoredObject } from "../../admin/backup/manifest.js";
+import { counted } from "../../core/base/text.js";
+import { Failure } from "../../runtime/failure.js";
+import { type Damage, stampOf } from "../repository.js";
+import type { Service } from "../service.js";
+import { STAMP } from "../store.js";
+import { distinct, lastPresentMoment, Presence } from "./presence.js";
+import { type Chain, chainName, momentText, type Round, seal } from "./round.js";
+import type { RoundStore } from "./round-store.js";
+import { Timeline } from "./timeline.js";
+
+/** Limits of the time between two checks, in ms. */
+const PAUSE_MS = { min: 60_000, max: 120_000 } as const;
+/** Number of rounds over which each request of a check is spread, within these limits. */
+const ROUNDS_PER_REQUEST = 2.5;
+/** Number of earlier chains that are checked after each base. */
+const EARLIER_CHAINS = 8;
+const MAX_NAMED = 3;
+
+/** Thrown if `run` ends with a moment that cannot be restored. */
+export class LastMomentLost extends Failure {}
+
+export interface AuditContext {
+  readonly service: Service;
+  readonly intervalMs: number;
+  /** Publishes the time of the newest complete moment whose objects exist; null if there is none. */
+  report(takenAt: number | null): Promise<void>;
+  /** Called with what the newest moments lack. */
+  onMissing(missing: readonly Damage[]): void;
+}
+
+/** Checks that the place still has what its writer has stored. Only a moment that has passed is reported. */
+export class Audit {
+  private readonly context: AuditContext;
+  private readonly rounds: RoundStore;
+  private readonly readParts = new Map<number, readonly StoredObject[]>();
+  private dueMs = Number.NEGATIVE_INFINITY;
+  /** The base of the chain that failed the last check; 0 if it passed. */
+  private brokenBase = 0;
+  /** The base of the earlier chain that was checked last. */
+  private earlierBase = 0;
+
+  constructor(context: AuditContext, rounds: RoundStore) {
+    this.context = context;
+    this.rounds = rounds;
+  }
+
+  isDue({ chain }: Round): boolean {
+    return this.context.service.monotonicMs() >= this.dueMs || (this.brokenBase > 0 && chain.base !== this.brokenBase);
+  }
+
+  /** Checks a round's moment, and reports it or the last one that is left. */
+  async check(round: Round): Promise<void> {
+    const { service, report, onMissing } = this.context;
+    const missing = await this.missingIn(round.chain);
+    this.brokenBase = missing.length === 0 ? 0 : round.chain.base;
+    if (missing.length === 0) {
+      service.resolve("missing", `The moments can be restored again from ${momentText(round.chain.spans[0].from)} on.`);
+      if (round.flaw === null) await report(round.takenAt);
+      return;
+    }
+    service.warn("missing", `${missingText(missing)} The newest moments cannot be restored, so a new base follows.`);
+    onMissing(missing);
+    await this.reportWhatIsLeft();
+  }
+
+  /** Throws a `LastMomentLost` unless the objects of a writer's last round exist. */
+  async checkLast({ chain, takenAt }: Round): Promise<void> {
+    const missing = await this.missingIn(chain);
+    if (missing.length === 0) return;
+    await this.reportWhatIsLeft();
+    throw new LastMomentLost(
+      `Stopped. The last moment, ${momentText(takenAt)}, cannot be restored. ${missingText(missing)}`,
+      "Start `holdfast backup run` again, and it makes a new base.",
+    );
+  }
+
+  /** Checks the next few of the earlier chains, and stores the summaries again that are missing. */
+  async checkEarlier(): Promise<void> {
+    const { service } = this.context;
+    const { repository } = this.rounds;
+    const { live, recovered } = await Timeline.read(repository);
+    for (const chain of recovered) {
+      await repository.store.put(chainName(chain.base), seal(chain));
+      service.say(`${chainName(chain.base)} was missing, and has been stored again.`);
+    }
+    const earlier = live.slice(0, -1);
+    const next = earlier.filter(({ base }) => base > this.earlierBase);
+    const chosen = [...next, ...earlier.filter((chain) => !next.includes(chain))].slice(0, EARLIER_CHAINS);
+    const presence = new Presence(this.rounds);
+    for (const chain of chosen) {
+      const missing = await presence.missingInChain(chain);
+      this.earlierBase = chain.base;
+      // An operator may have removed the backup meanwhile.
+      if (missing.length > 0 && (await repository.ids()).includes(chain.base))
+        service.warn(
+          `missing in ${chain.base}`,
+          `${missingText(missing)} Moments after backup ${chain.base} cannot be restored. \`holdfast backup list\` shows those that can.`,
+        );
+    }
+  }
+
+  private async missingIn(chain: Chain): Promise<Damage[]> {
+    const { service, intervalMs } = this.context;
+    const startMs = service.monotonicMs();
+    [this.dueMs, this.brokenBase] = [startMs + PAUSE_MS.min, 0];
+    for (const number of this.readParts.keys()) if (number < chain.first) this.readParts.delete(number);
+    await this.restoreStamp();
+    const presence = new Presence(this.rounds, this.readParts);
+    const missing = await presence.missingInChain(chain);
+    const spreadMs = (presence.requests + 1) * ROUNDS_PER_REQUEST * intervalMs;
+    this.dueMs = Math.max(this.dueMs, startMs + Math.min(spreadMs, PAUSE_MS.max));
+    return distinct(missing);
+  }
+
+  private async restoreStamp(): Promise<void> {
+    const { repository } = this.rounds;
+    if ((await repository.store.get(STAMP)) !== null) return;
+    await repository.store.putNew(STAMP, Buffer.from(`${stampOf(repository.clusterId, await repository.ids())}\n`));
+    this.context.service.say(`${STAMP} was missing, and has been stored again.`);
+  }
+
+  private async reportWhatIsLeft(): Promise<void> {
+    const { live } = await Timeline.read(this.rounds.repository);
+    await this.context.report(await lastPresentMoment(this.rounds, live));
+  }
+}
+
+function missingText(missing: readonly Damage[]): string {
+  const named = missing.slice(0, MAX_NAMED).map(({ message }) => message);
+  const more = missing.length - named.length;
+  return [...named, ...(more > 0 ? [`The same goes for at least ${counted(more, "more object")}.`] : [])].join(" ");
+}

@@ -1,0 +1,163 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { clusterStatus } from "../../src/admin/status.js";
+import { manifestName, objectName } from "../../src/backup/repository.js";
+import { presentMoments } from "../../src/backup/rounds/presence.js";
+import {
+  chainName,
+  momentText,
+  parseRound,
+  partName,
+  type Round,
+  roundName,
+  seal,
+} from "../../src/backup/rounds/round.js";
+import { verifyTimeline } from "../../src/backup/rounds/verification.js";
+import { STAMP } from "../../src/backup/store.js";
+import { Failure } from "../../src/runtime/failure.js";
+import { RoundsScene } from "./backup-rounds-scene.js";
+
+const LARGE = Array.from({ length: 10 }, (_, at) => `${at}=${"x".repeat(900_000)}`).join(" ");
+
+const verify = async (rounds: RoundsScene): Promise<string[]> =>
+  verifyTimeline(await rounds.timeline(), () => undefined);
+const listed = async (rounds: RoundsScene): Promise<{ until: number | undefined; missing: string[] }> => {
+  const { spans, missing } = await presentMoments(await rounds.timeline());
+  return { until: spans.at(-1)?.to, missing: missing.map(({ object }) => object) };
+};
+const ageOf = async ({ scene }: RoundsScene): Promise<number> =>
+  (await scene.simulated.admin(clusterStatus)).backupAgeMs ?? assert.fail("no backup was reported");
+
+async function chunkOf(rounds: RoundsScene, id: number): Promise<string> {
+  const { logs } = await (await rounds.timeline()).rounds.repository.choose(id);
+  return objectName(logs.find(({ topic }) => topic === "t")?.chunks[0] ?? assert.fail());
+}
+
+const VICTIMS: Record<string, (rounds: RoundsScene, written: readonly Round[]) => Promise<string> | string> = {
+  manifest: () => manifestName(1),
+  chunk: (rounds) => chunkOf(rounds, 1),
+  metadata: async (rounds) => objectName((await (await rounds.timeline()).rounds.repository.choose(1)).metadata),
+  round: () => roundName(2),
+  part(_, written) {
+    const { number, parts } = written.find((round) => round.parts.length > 0) ?? assert.fail();
+    return partName(number, parts[0]);
+  },
+};
+
+for (const [kind, choose] of Object.entries(VICTIMS)) {
+  test(`a missing ${kind} is named by list, verify and run, which takes back its report and makes a new base`, async () => {
+    const rounds = await RoundsScene.start();
+    const { store, scene } = rounds;
+    await rounds.write("a=1");
+    const { said, written, stop } = await rounds.run({ intervalMs: 15_000 });
+    await rounds.write(kind === "part" ? LARGE : "b=2");
+    await scene.simulated.pass(35_000);
+    const expected = await rounds.restored();
+    const name = await choose(rounds, written);
+    store.objects.delete(name);
+    const until = name.startsWith("rounds/") ? written[0].takenAt : undefined;
+    assert.deepEqual(await listed(rounds), { until, missing: [name] });
+    assert.match((await verify(rounds)).join(), new RegExp(`^${name} is .*missing`));
+    store.beforePut = (each) => (each.startsWith("objects/") ? Promise.reject(new Failure("No base.")) : undefined);
+    await scene.simulated.pass(200_000);
+    assert.match(said.join("\n"), new RegExp(`${name} is .*missing. The newest moments cannot be restored`));
+    assert.ok((await ageOf(rounds)) >= rounds.admin.runtime.wallMs() - (until ?? 1) - 1000);
+    store.beforePut = () => undefined;
+    await scene.simulated.pass(200_000);
+    assert.ok((await ageOf(rounds)) < 200_000);
+    await stop();
+    assert.equal(await rounds.restored(), expected);
+  });
+}
+
+test("run does not end in success if its last moment lacks an object, and the next one repairs that", async () => {
+  const rounds = await RoundsScene.start();
+  await rounds.write("a=1");
+  const first = await rounds.run();
+  await rounds.scene.simulated.pass(1000);
+  rounds.store.objects.delete(await chunkOf(rounds, 1));
+  await assert.rejects(first.stop(), /The last moment, .*, cannot be restored. objects\/\w+ is missing/);
+  const second = await rounds.run();
+  await rounds.scene.simulated.pass(20_000);
+  await second.stop();
+  assert.equal(await rounds.restored(), "a=1");
+});
+
+test("a new base does not build on a lost round of a partition without a leader", async () => {
+  const rounds = await RoundsScene.start();
+  const { simulated } = rounds.scene;
+  const { stop } = await rounds.run();
+  await rounds.write("a=1");
+  await simulated.pass(20_000);
+  simulated.cluster.broker(1).kill();
+  rounds.store.objects.delete(roundName(2));
+  await simulated.pass(200_000);
+  simulated.cluster.broker(1).start();
+  await simulated.pass(20_000);
+  assert.deepEqual([(await stop()).chain.base, await rounds.restored()], [2, "a=1"]);
+});
+
+test("run names what earlier moments lack, and stores a missing summary and stamp again", async () => {
+  const rounds = await RoundsScene.start();
+  const { objects } = rounds.store;
+  const moments: Round[] = [];
+  for (const record of ["a=1", "b=2", "c=3", "d=4"]) moments.push(await rounds.base(() => rounds.write(record)));
+  for (const base of [2, 3]) objects.delete(chainName(base));
+  assert.equal(await rounds.restored({ at: moments[1].takenAt }), "a=1 b=2");
+  objects.delete(roundName(1));
+  const { said, stop } = await rounds.run();
+  await rounds.scene.simulated.pass(10_000);
+  objects.delete(STAMP);
+  await stop();
+  assert.match(said.join("\n"), /0001 is missing. Moments after backup 1 cannot be restored/);
+  assert.ok([chainName(2), chainName(3), STAMP].every((name) => objects.has(name)));
+});
+
+test("verify names every missing object, and no moment as good that lacks one", async () => {
+  const rounds = await RoundsScene.start();
+  const written = [await rounds.base()];
+  for (const record of ["a=1", "b=2", "c=3", "d=4"])
+    written.push(await rounds.write(record).then(() => rounds.round()));
+  for (const number of [2, 4]) rounds.store.objects.delete(roundName(number));
+  const advice = `The last good moment before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
+  assert.deepEqual(await verify(rounds), [`${roundName(2)} is missing. ${advice}`, `${roundName(4)} is missing.`]);
+  await assert.rejects(rounds.restored({ at: written[3].takenAt }), { advice });
+});
+
+test("a listing that is behind raises no alarm", async (context) => {
+  const rounds = await RoundsScene.start();
+  await rounds.base(() => rounds.write("a=1"));
+  const { takenAt } = await rounds.write("b=2").then(() => rounds.round());
+  const timeline = await rounds.timeline();
+  context.mock.method(rounds.store, "list", async () => new Map());
+  const { spans, missing } = await presentMoments(timeline);
+  assert.deepEqual([spans.at(-1)?.to, missing], [takenAt, []]);
+});
+
+test("run notices the loss of parts that an earlier release has not summarized", async () => {
+  const rounds = await RoundsScene.start();
+  const { objects } = rounds.store;
+  await rounds.base();
+  const round = await rounds.write(LARGE).then(() => rounds.round());
+  const { parts: _summary, ...chain } = round.chain;
+  objects.set(roundName(round.number), seal({ ...round, chain }));
+  assert.notEqual(parseRound(objects.get(roundName(round.number)) as Uint8Array), null);
+  for (const part of round.parts) objects.delete(partName(round.number, part));
+  const { said, stop } = await rounds.run();
+  await rounds.scene.simulated.pass(30_000);
+  await stop();
+  assert.match(said[0], /0002\.\w+ is missing/);
+  assert.equal((await rounds.restored()).split(" ").length, 10);
+});
+
+test("with its checks, run takes at most 2.5 requests for each round", async (context) => {
+  const rounds = await RoundsScene.start();
+  const { written, stop } = await rounds.run({ intervalMs: 1000 });
+  await rounds.scene.simulated.pass(3000);
+  const spies = (["get", "put", "putNew", "list"] as const).map((name) => context.mock.method(rounds.store, name));
+  const before = written.length;
+  await rounds.write(Array.from({ length: 250 }, () => "k=v").join(" "));
+  const requests = spies.reduce((sum, { mock }) => sum + mock.callCount(), 0);
+  assert.ok(spies[3].mock.callCount() > 0 && requests <= 2.5 * (written.length - before), String(requests));
+  await stop();
+});
