@@ -1,6 +1,4 @@
 import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/base/uuid.js";
-import { topicDefinitions } from "../../core/config/catalogue.js";
-import { usableTopicConfigs } from "../../core/config/settings.js";
 import { bootstrapRecords } from "../../core/metadata/bootstrap.js";
 import {
   DEFAULT_METADATA_VERSION,
@@ -9,22 +7,12 @@ import {
 } from "../../core/metadata/feature-levels.js";
 import { ConfigResource, type MetadataImage, NO_LEADER, RECOVERED } from "../../core/metadata/image.js";
 import { brokerRecord, imageFromSnapshot } from "../../core/metadata/snapshot.js";
-import type { AccessControlEntryRecord } from "../../core/protocol/metadata/18-access-control-entry-record.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { SOURCES } from "../configs.js";
+import type { ForeignAcl } from "./kafka-acls.js";
+import { carriedConfigs, type DescribedConfig } from "./kafka-configs.js";
 import { derivedUuid, sha256Of } from "./manifest.js";
 
 const MAX_REPLICAS = 3;
-/** The configs that each topic gets, because other defaults in the new brokers' files would delete its records. */
-const PINNED = ["cleanup.policy", "retention.ms", "retention.bytes"];
-/** The configs that refer to the old brokers or their remote store. */
-const OF_OLD_BROKERS = /^(remote\.|local\.retention\.)|\.throttled\.replicas$/;
-
-export interface DescribedConfig {
-  readonly name: string;
-  readonly value: string | null;
-  readonly configSource: number;
-}
 
 /** A topic of another Kafka. */
 export interface ForeignTopic {
@@ -33,25 +21,6 @@ export interface ForeignTopic {
   /** The leader epoch of each partition. */
   readonly epochs: readonly number[];
   readonly configs: readonly DescribedConfig[];
-}
-
-export type ForeignAcl = Omit<AccessControlEntryRecord, "id">;
-
-/** Returns the configs that make a topic behave as before, and the names of its own that Holdfast cannot take. */
-export function carriedConfigs(configs: readonly DescribedConfig[]): {
-  carried: { name: string; value: string }[];
-  dropped: string[];
-} {
-  const differs = ({ name, value, configSource }: DescribedConfig): boolean =>
-    SOURCES[configSource] !== "default" || value !== topicDefinitions.get(name)?.defaultValue;
-  const isOwn = ({ configSource }: DescribedConfig): boolean => SOURCES[configSource] === "topic";
-  // The old cluster's default may suit only its number of brokers.
-  const matters = (each: DescribedConfig): boolean =>
-    each.name === "min.insync.replicas" ? isOwn(each) : PINNED.includes(each.name) || differs(each);
-  const wanted = configs.filter((each) => each.value !== null && !OF_OLD_BROKERS.test(each.name) && matters(each));
-  const carried = usableTopicConfigs(Object.fromEntries(wanted.map(({ name, value }) => [name, value ?? ""]).sort()));
-  const dropped = configs.filter((each) => isOwn(each) && !carried.some(({ name }) => name === each.name));
-  return { carried, dropped: dropped.map(({ name }) => name) };
 }
 
 /** Returns the metadata of a new cluster with these brokers. A topic's replicas depend only on its name. */

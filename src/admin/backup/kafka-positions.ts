@@ -5,10 +5,8 @@ import { encodeRecordKey, encodeRecordValue } from "../../core/protocol/coordina
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { GroupRecords } from "../../core/protocol/group-records.js";
 import { batchesOf } from "../../core/tiers/saved/format.js";
-import { onGroup } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
+import type { BrokerLink } from "../client/broker-link.js";
 import type { RecordPorts } from "../client/client-runtime.js";
-import { listGroups } from "../groups/groups.js";
 
 /** The first version of OffsetFetch that shows pending transactions, and the last for a single group. */
 const STABLE_VERSION = 7;
@@ -24,32 +22,29 @@ export interface Position {
   readonly metadata: string;
 }
 
-/** Returns all committed positions, in a fixed order. With `isStable`, one that a transaction is changing has offset −1. */
-export async function fetchPositions(admin: Admin, isStable: boolean): Promise<Position[]> {
-  const groups = (await listGroups(admin)).filter(({ protocolType }) => protocolType !== "share");
-  const ofGroups = groups.map(async ({ group, coordinator }) => {
-    const link = await admin.broker(coordinator);
-    const requireStable = isStable && link.requireVersion(Apis.OffsetFetch) >= STABLE_VERSION;
-    const response = await link.call(
-      Apis.OffsetFetch,
-      { groupId: group, topics: null, requireStable },
-      undefined,
-      STABLE_VERSION,
-    );
-    const check = (errorCode: number): void =>
-      throwIfError(errorCode, null, `The positions of ${group}`, onGroup("describe", "*"));
-    check(response.errorCode);
-    const found = response.topics.flatMap(({ name: topic, partitions }) =>
-      partitions.flatMap(({ errorCode, partitionIndex: partition, committedOffset: offset, ...rest }) => {
-        const isPending = errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT;
-        if (!isPending) check(errorCode);
-        const more = { leaderEpoch: rest.committedLeaderEpoch, metadata: rest.metadata ?? "" };
-        return offset >= 0 || isPending ? { group, topic, partition, offset, ...more } : [];
-      }),
-    );
-    return found.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
-  });
-  return (await Promise.all(ofGroups)).flat();
+export interface FetchedPositions {
+  /** The error for the group, or for any of its partitions. */
+  readonly errorCode: number;
+  readonly positions: readonly Position[];
+}
+
+/** Returns a group's positions, in a fixed order. With `isStable`, one that a transaction is changing has offset −1. */
+export async function fetchPositions(link: BrokerLink, group: string, isStable: boolean): Promise<FetchedPositions> {
+  const requireStable = isStable && link.requireVersion(Apis.OffsetFetch) >= STABLE_VERSION;
+  const request = { groupId: group, topics: null, requireStable };
+  const response = await link.call(Apis.OffsetFetch, request, undefined, STABLE_VERSION);
+  let errorCode = response.errorCode === ErrorCode.GROUP_ID_NOT_FOUND ? ErrorCode.NONE : response.errorCode;
+  const positions: Position[] = [];
+  for (const { name: topic, partitions } of response.topics) {
+    for (const { partitionIndex: partition, committedOffset: offset, ...rest } of partitions) {
+      const isPending = rest.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT;
+      if (!isPending) errorCode ||= rest.errorCode;
+      const more = { leaderEpoch: rest.committedLeaderEpoch, metadata: rest.metadata ?? "" };
+      if (offset >= 0 || isPending) positions.push({ group, topic, partition, offset, ...more });
+    }
+  }
+  positions.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+  return { errorCode, positions };
 }
 
 /** Returns the partitions of a `__consumer_offsets` with these positions. Equal positions give equal bytes. */

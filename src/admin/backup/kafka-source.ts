@@ -1,25 +1,24 @@
 import { counted } from "../../core/base/text.js";
 import { nameOf } from "../../core/base/topic-partition.js";
-import { ZERO_UUID } from "../../core/base/uuid.js";
-import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
-import { GROUP_COORDINATOR, isInternalTopic } from "../../core/metadata/coordinator-types.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { abbreviate } from "../../core/server/health/findings.js";
 import { encodePortableMetadata } from "../../core/tiers/saved/portable-metadata.js";
 import { Failure } from "../../runtime/failure.js";
-import { onTopic } from "../access/rights.js";
 import { describeUsers } from "../access/users.js";
-import { type Admin, throwIfError } from "../admin.js";
-import { RESOURCE_TYPES } from "../configs.js";
-import { listGroups } from "../groups/groups.js";
-import { EARLIEST, LATEST, listOffsetsByLeader } from "../records/partition-offsets.js";
+import type { Admin } from "../admin.js";
+import { EARLIEST, LATEST, listOffsetsByLeader, type PartitionWithLeader } from "../records/partition-offsets.js";
 import { type Cut, type CutLog, type CutSource, offlineFlaw } from "./cut.js";
-import { carriedConfigs, type ForeignAcl, type ForeignTopic, foreignImage } from "./kafka-metadata.js";
-import { fetchPositions, POSITION_PARTITIONS, positionLogs } from "./kafka-positions.js";
+import { AclReader, type AclReading } from "./kafka-acls.js";
+import { carriedConfigs, usableValue } from "./kafka-configs.js";
+import { GroupReader, type GroupReading } from "./kafka-groups.js";
+import { type ForeignTopic, foreignImage } from "./kafka-metadata.js";
+import { POSITION_PARTITIONS, positionLogs } from "./kafka-positions.js";
+import { type LedTopic, TopicReader, type TopicReading } from "./kafka-topics.js";
 import { derivedUuid, type LogName } from "./manifest.js";
 
-const ANY = 1;
+const RETRY_PAUSE_MS = 200;
+/** Apache Kafka's default of `delete.retention.ms`, for a cluster that does not report it. */
+const ASSUMED_DELETE_RETENTION_MS = 86_400_000;
 const POSITIONS: ForeignTopic = {
   name: GROUP_COORDINATOR.topic,
   topicId: derivedUuid(GROUP_COORDINATOR.topic),
@@ -30,155 +29,191 @@ const POSITIONS: ForeignTopic = {
   ],
 };
 
-type LedTopic = ForeignTopic & { readonly leaders: readonly number[] };
+export interface KafkaSourceOptions {
+  /** How long to wait for the groups' coordinators, unless they were missing in the previous cut too. */
+  readonly patienceMs?: number | undefined;
+  /** Called with a sentence about groups that have vanished, or about something new that does not carry over. */
+  onNote?(text: string): void;
+}
 
 /**
  * Takes cuts of any Kafka through its public APIs. These cannot delay commits, so a cut is complete only if two looks
- * find the same ends and positions, and no transaction is open between them.
+ * find the same topics, ends and positions, no transaction is open between them, and every request has an answer.
  */
 export class KafkaSource implements CutSource {
   readonly isForeign = true;
   private readonly admin: Admin;
   private readonly brokers: readonly number[];
+  private readonly options: KafkaSourceOptions;
+  private readonly topics: TopicReader;
+  private readonly groups: GroupReader;
+  private readonly acls: AclReader;
+  /** The things that have been reported as not carrying over. */
+  private readonly reported = new Set<string>();
+  private lackedGroups = false;
 
   /** `brokers` are the ids of the new cluster's brokers. */
-  constructor(admin: Admin, brokers: readonly number[]) {
+  constructor(admin: Admin, brokers: readonly number[], options: KafkaSourceOptions = {}) {
     this.admin = admin;
     this.brokers = brokers.toSorted((a, b) => a - b);
+    this.options = options;
+    this.topics = new TopicReader(admin);
+    this.groups = new GroupReader(admin, (groups) =>
+      options.onNote?.(`These groups have lost their positions, which earlier moments have: ${abbreviate(groups)}.`),
+    );
+    this.acls = new AclReader(admin);
   }
 
   async take(): Promise<Cut> {
-    const { admin } = this;
-    const takenAt = Math.round(admin.runtime.wallMs());
-    const { clusterId, topics } = await this.topics();
-    const partitions = topics.flatMap((each) =>
-      each.leaders.map((leader, partition) => ({
-        of: each,
-        topic: each.name,
-        partition,
-        leader: leader < 0 ? null : leader,
-      })),
-    );
-    const positions = await fetchPositions(admin, false);
-    const starts = await listOffsetsByLeader(admin, partitions, EARLIEST);
-    const ends = await listOffsetsByLeader(admin, partitions, LATEST);
-    const stableEnds = await listOffsetsByLeader(admin, partitions, LATEST, { isolation: "read_committed" });
-    const laterPositions = await fetchPositions(admin, true);
-    const laterEnds = await listOffsetsByLeader(admin, partitions, LATEST);
-    let isQuiet = JSON.stringify(positions) === JSON.stringify(laterPositions);
-    const logs: CutLog[] = [];
-    const offline: LogName[] = [];
-    for (const { of, topic, partition } of partitions) {
-      const [start, end, ...others] = [starts, ends, stableEnds, laterEnds].map(
-        (each) => each.get(nameOf({ topic, partition }))?.offset ?? -1,
-      );
-      if (start < 0 || end < 0) offline.push({ topic, topicId: of.topicId, partition });
-      else
-        logs.push({
-          ...logOf(of, partition, takenAt),
-          leader: of.leaders[partition],
-          logStartOffset: start,
-          highWatermark: end,
-        });
-      isQuiet &&= others.every((offset) => offset === end);
+    const { runtime, retryLimitMs } = this.admin;
+    const deadlineNs = runtime.monotonicNs() + (this.options.patienceMs ?? retryLimitMs) * 1e6;
+    for (; ; await runtime.pause(RETRY_PAUSE_MS)) {
+      const { cut, lacksGroups } = await this.attempt();
+      if (lacksGroups && !this.lackedGroups && runtime.monotonicNs() < deadlineNs) continue;
+      this.lackedGroups = lacksGroups;
+      return cut;
     }
-    const ports = await admin.runtime.recordPorts();
-    for (const [partition, { end, batches }] of positionLogs(positions, ports).entries())
-      logs.push({ ...logOf(POSITIONS, partition, 0), leader: -1, logStartOffset: 0, highWatermark: end, batches });
-    const image = foreignImage(this.brokers, [...topics, POSITIONS], (await this.acls()) ?? []);
-    const flaw = offlineFlaw(offline) ?? (isQuiet ? null : "clients were writing, or a transaction was open");
-    const metadata = encodePortableMetadata(image, ports, false);
-    return { clusterId, metadata, lacksUsers: false, takenAt, earliestMs: takenAt, image, logs, offline, flaw };
   }
 
   /** Returns sentences about what the backup covers, and what does not carry over. */
   async describe(): Promise<string[]> {
-    const { admin } = this;
-    const { topics } = await this.topics();
-    const groups = await listGroups(admin);
-    const shares = groups.filter(({ protocolType }) => protocolType === "share").map(({ group }) => group);
-    const acls = await this.acls();
-    const users = await describeUsers(admin).catch((error: unknown) => {
+    const listing = await this.topics.read();
+    const groups = await this.groups.read(listing.groupPlaces, false);
+    const acls = await this.acls.read();
+    const users = await describeUsers(this.admin).catch((error: unknown) => {
       if (error instanceof Failure) return null;
       throw error;
     });
-    const dropped = [...new Set(topics.flatMap(({ configs }) => carriedConfigs(configs).dropped))];
     return [
-      `This user sees ${counted(topics.length, "topic")}, ${counted(groups.length, "group")} and ${counted(acls?.length ?? 0, "ACL")}. Anything that it may not describe is left out.`,
+      `This user sees ${counted(listing.topics.length, "topic")}, ${counted(groups.groups.length, "group")} and ${counted(acls.acls.length + acls.unknown.length, "ACL")}. Anything that it may not describe is left out.`,
       "Passwords, quotas, transactional ids, and the configs of brokers and groups do not carry over.",
-      acls === null ? "The ACLs cannot be listed, which needs Describe on the cluster, so they do not carry over." : [],
+      acls.isUnsupported ? "This cluster has no request to list ACLs, so none carry over." : [],
+      acls.flaw === null ? [] : `The ACLs do not carry over, and the moments are incomplete, because ${acls.flaw}.`,
       users === null ? "The SCRAM users cannot be listed." : [],
       users?.length
         ? `Create these SCRAM users again, with --add-scram: ${users.map(({ user }) => user).join(", ")}.`
         : [],
-      shares.length > 0 ? `These share groups do not carry over: ${abbreviate(shares)}.` : [],
-      dropped.length > 0 ? `These topic configs do not carry over: ${dropped.join(", ")}.` : [],
+      this.newOmissions(listing, groups, acls),
     ].flat();
   }
 
-  private async topics(): Promise<{ clusterId: string; topics: LedTopic[] }> {
-    const metadata = await this.admin.metadata(null);
-    const clusterId = metadata.clusterId ?? "unknown";
-    const listed = metadata.topics
-      .map((each) => ({ ...each, name: each.name ?? "" }))
-      .filter(({ name, isInternal }) => !isInternal && !isInternalTopic(name) && name !== REMOTE_METADATA_TOPIC)
-      .sort((a, b) => (a.name < b.name ? -1 : 1));
-    const resources = listed.map(({ name }) => ({
-      resourceType: RESOURCE_TYPES.topic,
-      resourceName: name,
-      configurationKeys: null,
-    }));
-    const { results } = await (await this.admin.any()).call(Apis.DescribeConfigs, { resources });
-    const described = new Map(results.map((each) => [each.resourceName, each]));
-    const topics = listed.map(({ name, topicId, errorCode: listingCode, partitions }) => {
-      const { errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs = [] } = described.get(name) ?? {};
-      throwIfError(listingCode || errorCode, null, `The topic ${name}`, onTopic("describe-configs", "*"));
-      const sorted = partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex);
-      return {
-        name,
-        topicId: topicId === ZERO_UUID ? derivedUuid(`${clusterId} ${name}`) : topicId,
-        configs,
-        epochs: sorted.map(({ leaderEpoch }) => leaderEpoch),
-        leaders: sorted.map(({ leaderId }) => leaderId),
-      };
-    });
-    return { clusterId, topics };
+  private async attempt(): Promise<{ cut: Cut; lacksGroups: boolean }> {
+    const { admin } = this;
+    const takenAt = Math.round(admin.runtime.wallMs());
+    const listing = await this.topics.read();
+    const { clusterId, topics, groupPlaces, groupLeaders } = listing;
+    const partitions = topics.flatMap((of) => partitionsOf(of).map((each) => ({ ...each, of })));
+    const groupLogs = partitionsOf({ name: POSITIONS.name, leaders: groupLeaders });
+    const groups = await this.groups.read(groupPlaces, false);
+    const starts = await listOffsetsByLeader(admin, partitions, EARLIEST);
+    const all = [...partitions, ...groupLogs];
+    const ends = await listOffsetsByLeader(admin, all, LATEST);
+    const stableEnds = await listOffsetsByLeader(admin, all, LATEST, { isolation: "read_committed" });
+    const laterGroups = await this.groups.read(groupPlaces, true);
+    const laterEnds = await listOffsetsByLeader(admin, partitions, LATEST);
+    let isQuiet = JSON.stringify(groups.positions) === JSON.stringify(laterGroups.positions);
+    // OffsetFetch does not show a group's first position for a partition while its transaction is open.
+    isQuiet &&= groupLogs
+      .map(nameOf)
+      .every((log) => (stableEnds.get(log)?.offset ?? Infinity) >= (ends.get(log)?.offset ?? 0));
+    isQuiet &&= !(await this.topics.hasChanged(listing));
+    const logs: CutLog[] = [];
+    const offline: LogName[] = [];
+    for (const { of, topic, partition, leader } of partitions) {
+      const offsets = [starts, ends, stableEnds, laterEnds].map(
+        (each) => each.get(nameOf({ topic, partition }))?.offset ?? -1,
+      );
+      const [start, end, ...others] = offsets;
+      if (leader === null || Math.min(...offsets) < 0) offline.push({ topic, topicId: of.topicId, partition });
+      else logs.push({ ...logOf(of, partition, takenAt), leader, logStartOffset: start, highWatermark: end });
+      isQuiet &&= others.every((offset) => offset === end);
+    }
+    const ports = await admin.runtime.recordPorts();
+    for (const [partition, { end, batches }] of positionLogs(groups.positions, ports).entries())
+      logs.push({ ...logOf(POSITIONS, partition, 0), leader: -1, logStartOffset: 0, highWatermark: end, batches });
+    const acls = await this.acls.read();
+    for (const text of this.newOmissions(listing, groups, acls)) this.options.onNote?.(text);
+    const image = foreignImage(this.brokers, [...topics, POSITIONS], acls.acls);
+    const leaderless = groupLogs.flatMap((log) => (log.leader === null ? { ...log, topicId: POSITIONS.topicId } : []));
+    const groupFlaw = offlineFlaw(leaderless) ?? groups.flaw ?? laterGroups.flaw;
+    const busyFlaw = isQuiet ? null : "clients were writing, or a transaction was open";
+    // The lasting flaws come last, so that they hide none of the others.
+    const cause = offlineFlaw([...offline, ...leaderless]) ?? groupFlaw ?? busyFlaw ?? listing.flaw ?? acls.flaw;
+    // Clients choose the names of groups, and the flaw is printed in many places.
+    const flaw = cause?.replace(/\p{C}/gu, "?") ?? null;
+    const metadata = encodePortableMetadata(image, ports, false);
+    const cut = { clusterId, metadata, lacksUsers: false, takenAt, earliestMs: takenAt, image, logs, offline, flaw };
+    return { cut, lacksGroups: groupFlaw !== null };
   }
 
-  /** Returns null if the cluster does not show its ACLs to this user. */
-  private async acls(): Promise<ForeignAcl[] | null> {
-    const link = await this.admin.any();
-    if (link.versionOf(Apis.DescribeAcls) === null) return null;
-    const kinds = { resourceTypeFilter: ANY, patternTypeFilter: ANY, operation: ANY, permissionType: ANY };
-    const names = { resourceNameFilter: null, principalFilter: null, hostFilter: null };
-    const { errorCode, errorMessage, resources } = await link.call(Apis.DescribeAcls, { ...kinds, ...names });
-    if (errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return null;
-    if (errorCode !== ErrorCode.SECURITY_DISABLED) throwIfError(errorCode, errorMessage, "Cannot list the ACLs");
-    return resources.flatMap(({ acls, ...resource }) => acls.map((acl) => ({ ...resource, ...acl })));
+  /** Returns sentences about what does not carry over as it is, and has not been reported before. */
+  private newOmissions(
+    { topics, internal }: TopicReading,
+    { shares }: GroupReading,
+    { unknown }: AclReading,
+  ): string[] {
+    const configs = topics.map((topic) => carriedConfigs(topic.configs));
+    const lacksHorizon = (topic: LedTopic): boolean =>
+      mayBeCompacted(topic) && usableValue(topic.configs, "delete.retention.ms") === null;
+    const sentence = (start: string, things: readonly string[], list = abbreviate): string[] => {
+      const fresh = [...new Set(things)].filter((thing) => !this.reported.has(start + thing));
+      for (const thing of fresh) this.reported.add(start + thing);
+      return fresh.length === 0 ? [] : [`${start}: ${list(fresh)}.`];
+    };
+    return [
+      sentence("These share groups do not carry over", shares),
+      sentence("These internal topics do not carry over", internal),
+      sentence(
+        "These topic configs do not carry over",
+        configs.flatMap(({ dropped }) => dropped),
+        (all) => all.join(", "),
+      ),
+      sentence(
+        "These topic configs get another value",
+        configs.flatMap(({ changed }) => changed),
+        (all) => all.join("; "),
+      ),
+      sentence(
+        "These topics have no usable delete.retention.ms, and get the new cluster's default",
+        topics.filter(lacksHorizon).map(({ name }) => name),
+      ),
+      sentence(
+        "Holdfast lacks the kinds of these ACLs, so they do not carry over",
+        unknown.map(({ principal, resourceName }) => `${principal} on ${resourceName}`),
+      ),
+    ].flat();
   }
 }
 
+function partitionsOf({ name: topic, leaders }: Pick<LedTopic, "name" | "leaders">): PartitionWithLeader[] {
+  return leaders.map((leader, partition) => ({ topic, partition, leader }));
+}
+
+function mayBeCompacted({ configs }: ForeignTopic): boolean {
+  return usableValue(configs, "cleanup.policy")?.includes("compact") ?? true;
+}
+
 function logOf(
-  { name: topic, topicId, epochs, configs }: ForeignTopic,
+  of: ForeignTopic,
   partition: number,
   takenAt: number,
 ): Omit<CutLog, "leader" | "logStartOffset" | "highWatermark"> {
-  const text = (name: string): string | null => configs.find((each) => each.name === name)?.value ?? null;
-  const number = (name: string, absent: number): number =>
-    Math.min(Number(text(name) ?? absent), Number.MAX_SAFE_INTEGER);
+  const { name: topic, topicId, epochs, configs } = of;
+  const number = (name: string, unknown: number): number =>
+    Math.min(Number(usableValue(configs, name) ?? unknown), Number.MAX_SAFE_INTEGER);
   return {
     topic,
     topicId,
     partition,
     leaderEpoch: epochs[partition],
     isForeign: true,
-    isTiered: text("remote.storage.enable") === "true",
+    isTiered: usableValue(configs, "remote.storage.enable") === "true",
     // A cleaning may have happened between any two cuts.
-    cleanedOffset: text("cleanup.policy")?.includes("compact") ? takenAt : 0,
+    cleanedOffset: mayBeCompacted(of) ? takenAt : 0,
     cleanBelow: 0,
     forgottenBelow: 0,
     refills: 0,
-    deleteRetentionMs: number("delete.retention.ms", 0),
+    deleteRetentionMs: number("delete.retention.ms", ASSUMED_DELETE_RETENTION_MS),
     sizeBytes: Number.POSITIVE_INFINITY,
     retentionMs: number("retention.ms", -2),
     retentionBytes: number("retention.bytes", -2),

@@ -14,7 +14,9 @@ export async function chooseSource(
   patienceMs?: number,
 ): Promise<CutSource> {
   if (newBrokers === undefined) return new Cutter(admin, patienceMs);
-  const source = new (await import("../../admin/backup/kafka-source.js")).KafkaSource(admin, newBrokers);
-  for (const text of await source.describe()) note(printable(text));
+  const { KafkaSource } = await import("../../admin/backup/kafka-source.js");
+  const onNote = (text: string): void => note(printable(text));
+  const source = new KafkaSource(admin, newBrokers, { patienceMs, onNote });
+  for (const text of await source.describe()) onNote(text);
   return source;
 }
