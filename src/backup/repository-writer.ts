@@ -24,8 +24,7 @@ export type RemovalReason = {
   readonly isFull?: boolean;
   /** The backups that the caller has already removed, while the place was too full to record that. */
   readonly unrecorded?: readonly number[];
-} & /** `--keep` allows it. */
-(
+} /** `--keep` allows it. */ & (
   | { readonly kind: "rotation"; readonly keep: number; readonly nowMs: number }
   /** `--keep-for` allows it. */
   | { readonly kind: "expiry"; readonly keepMs: number; readonly nowMs: number }
@@ -119,7 +118,8 @@ export class RepositoryWriter {
     const ids = (await repository.ids()).filter((id) => !reason.unrecorded?.includes(id));
     const timeline = await Timeline.read(repository);
     const newestBase = timeline.head.round?.chain.base ?? 0;
-    let plan: Pick<Removal, "backups" | "kept"> = { backups: reason.kind === "request" ? [reason.id] : [], kept: [] };
+    let plan: Pick<Removal, "backups" | "kept"> = { backups: [], kept: [] };
+    if (reason.kind === "request") plan = { backups: ids.filter((id) => id === reason.id), kept: [] };
     if (reason.kind === "rotation") plan = await this.checkedRotation(ids, sizes, reason.keep, SINGLE_BACKUPS);
     if (reason.kind === "expiry")
       plan = await this.checkedRotation(ids, sizes, 1, expiryScope(timeline, reason.keepMs, reason.nowMs));

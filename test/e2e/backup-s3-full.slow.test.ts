@@ -79,3 +79,14 @@ test("a bucket over its quota is named as full, and remove frees it unless anoth
   await succeed("remove", "--id", "1", "--yes");
   assert.deepEqual([(await succeed("list")).damaged, (await succeed("verify")).problems], [[], []]);
 });
+
+test("remove frees the files of a backup that has been rotated out, and refuses an id that never existed", async () => {
+  const { run, succeed, create, backUp } = commandsFor(join(cli.scratch, "rotated"));
+  await backUp();
+  await cluster.produce("orders", ["milk"]);
+  await succeed(...create, "--keep", "1");
+  const { removed, freedBytes, stderr } = await succeed("remove", "--id", "1", "--yes");
+  assert.deepEqual([removed, freedBytes > 0, (await succeed("verify")).problems], [[], true, []]);
+  assert.match(stderr, /has no backup 1 any more/);
+  assert.equal((await run("remove", "--id", "3", "--yes")).code, 1);
+});

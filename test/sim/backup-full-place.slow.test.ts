@@ -11,7 +11,7 @@ import { PlaceFull } from "../../src/backup/store.js";
 import type { MemoryStore } from "../support/memory-store.js";
 import { RoundsScene } from "./backup-rounds-scene.js";
 import { Scene } from "./backup-scene.js";
-import { StandbyMachine } from "./standby-machine.js";
+import { Crash, StandbyMachine } from "./standby-machine.js";
 
 const DAY_MS = 86_400_000;
 
@@ -184,4 +184,31 @@ test("a promotion ends the backup in a full place, and removes no moment", async
   await rounds.do(() => promoteStandby(site, service, { initialVoters: null }));
   await assert.rejects(rounds.resume(), /has ended/);
   assert.equal(await rounds.restored(), "a=1");
+});
+
+test("nodes that are promoted from a place far over its quota get the same cluster, also after a crash", async (context) => {
+  const rounds = await RoundsScene.start();
+  await rounds.write("a=1");
+  const { takenAt } = await rounds.base();
+  const service = new Service(rounds.admin.runtime, () => undefined);
+  const timeline = await rounds.timeline();
+  const [first, second] = [1, 2].map((seed) => new StandbyMachine(timeline.rounds, seed));
+  const promote = ({ site }: StandbyMachine) =>
+    promoteStandby(site, service, { initialVoters: null, force: true, at: takenAt });
+  for (const machine of [first, second]) await Standby.open(machine.site);
+  limit(rounds.store, Number.NEGATIVE_INFINITY);
+  const { save } = Standby.prototype;
+  const crashing = context.mock.method(Standby.prototype, "save", async function (this: Standby, isFinished = false) {
+    const logs = await save.call(this, isFinished);
+    if (isFinished) throw new Crash();
+    return logs;
+  });
+  await assert.rejects(promote(first), Crash);
+  crashing.mock.restore();
+  const early = await promote(first);
+  limit(rounds.store, Number.POSITIVE_INFINITY);
+  await rounds.write("b=2").then(() => rounds.round());
+  const late = await promote(second);
+  assert.deepEqual([early.isUnstored, late.isUnstored], [true, undefined]);
+  assert.equal(early.restoredClusterId, late.restoredClusterId);
 });

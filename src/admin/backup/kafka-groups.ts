@@ -88,7 +88,11 @@ export class GroupReader {
   }
 
   /** Returns the partitions without a coordinator, as a clause; null if there are none. */
-  uncovered({ partitions }: GroupPlaces, probes: readonly string[], listings: readonly Listing[]): string | null {
+  private uncovered(
+    { partitions }: GroupPlaces,
+    probes: readonly string[],
+    listings: readonly Listing[],
+  ): string | null {
     const { topic } = GROUP_COORDINATOR;
     const names = probes.flatMap((probe, partition) =>
       listings.every(({ refused }) => refused.has(probe)) ? `${topic}-${partition}` : [],

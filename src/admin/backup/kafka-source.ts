@@ -134,7 +134,7 @@ export class KafkaSource implements CutSource {
     const acls = await this.acls.read();
     for (const text of this.newOmissions(listing, groups, acls)) this.options.onNote?.(text);
     const image = foreignImage(this.brokers, [...topics, POSITIONS], acls.acls);
-    const leaderless = groupLogs.flatMap((log) => (log.leader === null ? { ...log, topicId: POSITIONS.topicId } : []));
+    const leaderless = this.leaderlessGroupLogs(groupLogs);
     const groupFlaw = offlineFlaw(leaderless) ?? groups.flaw ?? laterGroups.flaw;
     const busyFlaw = isQuiet ? null : "clients were writing, or a transaction was open";
     // The lasting flaws come last, so that they hide none of the others.
@@ -144,6 +144,11 @@ export class KafkaSource implements CutSource {
     const metadata = encodePortableMetadata(image, ports, false);
     const cut = { clusterId, metadata, lacksUsers: false, takenAt, earliestMs: takenAt, image, logs, offline, flaw };
     return { cut, lacksGroups: groupFlaw !== null };
+  }
+
+  /** No broker lists the groups of these partitions, and none reports an error. */
+  private leaderlessGroupLogs(logs: readonly PartitionWithLeader[]): LogName[] {
+    return logs.flatMap((log) => (log.leader === null ? { ...log, topicId: POSITIONS.topicId } : []));
   }
 
   /** Returns sentences about what does not carry over as it is, and has not been reported before. */

@@ -81,7 +81,7 @@ export class TopicReader {
   }
 
   /** Returns the topics that a list lacks although they may exist. A list omits what the user may not describe. */
-  async unlisted(listed: readonly ListedTopic[], lacksOffsets: boolean): Promise<string[]> {
+  private async unlisted(listed: readonly ListedTopic[], lacksOffsets: boolean): Promise<string[]> {
     const { known } = this;
     const names = new Set(listed.map(({ name }) => name));
     for (const name of names) known.add(name);

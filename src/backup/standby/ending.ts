@@ -1,8 +1,13 @@
 import { derivedUuid } from "../../admin/backup/manifest.js";
 import { Failure } from "../../runtime/failure.js";
 import { Damage } from "../repository.js";
+import { withReserve } from "../room.js";
 import { END, END_MARK, type EndMark, type Round, seal } from "../rounds/round.js";
 import type { RoundStore } from "../rounds/round-store.js";
+import { PlaceFull } from "../store.js";
+
+/** `isUnstored` is present if the place was too full for the mark, so that the backup has not ended. */
+export type Promotion = EndMark & { readonly isUnstored?: true };
 
 /** Ends a continuous backup, so that all nodes get the same mark, even if they end it at the same time. */
 export class Ending {
@@ -13,6 +18,16 @@ export class Ending {
   constructor(rounds: RoundStore, force: boolean) {
     this.rounds = rounds;
     this.force = force;
+  }
+
+  /** Like `end`, but does not fail in a full place. Nodes that choose the same moment there still get the same id. */
+  async endIfPossible(round: Round, last: number): Promise<Promotion> {
+    try {
+      return await withReserve(this.rounds.repository.store, () => this.end(round, last));
+    } catch (error) {
+      if (!(error instanceof PlaceFull)) throw error;
+      return (await this.rounds.head(last)).mark ?? unstoredMarkOf(round, last + 1);
+    }
   }
 
   /** Proposes a moment, and returns the mark, which may be another node's. `last` is the newest round that is known. */
@@ -70,6 +85,10 @@ export class Ending {
 function markOf({ number: round, clusterId, takenAt, restoredClusterId: id }: Round, number: number): EndMark {
   const restoredClusterId = derivedUuid(`promoted ${id}`);
   return { kind: "end", number, clusterId, takenAt, round, restoredClusterId, listsNodes: true };
+}
+
+export function unstoredMarkOf(round: Round, number: number): Promotion {
+  return { ...markOf(round, number), isUnstored: true };
 }
 
 export function aliveFailure(): Failure {

@@ -6,14 +6,13 @@ import { readMetaProperties } from "../../core/storage/directories/meta-properti
 import { Failure } from "../../runtime/failure.js";
 import { Damage } from "../repository.js";
 import { requireNoData } from "../restore.js";
-import { withReserve } from "../room.js";
 import { type Choice, chosenRound, incompleteMoment, noMoment } from "../rounds/choice.js";
-import { type EndMark, momentText, type Round, type Stored } from "../rounds/round.js";
+import { momentText, type Round, type Stored } from "../rounds/round.js";
 import { Timeline } from "../rounds/timeline.js";
 import type { Service } from "../service.js";
 import { removeTree, withFile } from "../staging/disk-steps.js";
 import { directoriesOf, publish, stagingOf } from "../staging/staged-node.js";
-import { aliveFailure, Ending } from "./ending.js";
+import { aliveFailure, Ending, type Promotion, unstoredMarkOf } from "./ending.js";
 import { handoverFileOf } from "./follow.js";
 import { PromotedNodes } from "./promoted-nodes.js";
 import { Review } from "./review.js";
@@ -32,7 +31,7 @@ export interface PromoteOptions extends Pick<Choice, "at" | "allowIncomplete"> {
 }
 
 /** Turns a standby into a node. The first node chooses the moment for all. It can be repeated after a crash. */
-export async function promoteStandby(site: Site, service: Service, options: PromoteOptions): Promise<EndMark> {
+export async function promoteStandby(site: Site, service: Service, options: PromoteOptions): Promise<Promotion> {
   const { layout, rounds } = site;
   const { disk } = site.ports;
   const timeline = await Timeline.read(rounds.repository);
@@ -60,21 +59,23 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
   const locks: DiskLock[] = [];
   try {
     // A promotion that is refused leaves `follow` running.
-    if (mark === null || saved?.isFinished !== true) {
+    if (saved?.isFinished !== true) {
       const reached = saved?.reached ?? null;
       const round = await (mark === null ? chooseMoment(timeline, options, reached) : rounds.read(mark.round));
       review.judge((await foundationFor(site, reached, round)).image);
       await review.compareWith(promoted, options.force !== true);
+      if (mark === null && options.force !== true) await requireSilence(timeline, service);
     }
-    if (mark === null && options.force !== true) await requireSilence(timeline, service);
     if (saved === null) for (const directory of directories) createDirectory(site, directory);
     for (const directory of directories) locks.push(await takeOver(site, directory, service));
     const state = savedStateOf(site);
     if (state === null && saved !== null) throw new Failure("Another command has promoted this node in the meantime.");
     if (state === null) requireEmpty(site);
-    if (mark !== null && state?.isFinished) {
+    if (state?.isFinished) {
+      const number = state.reached?.number ?? 0;
+      const own = mark?.round === number ? mark : unstoredMarkOf(await rounds.read(number), timeline.head.number + 1);
       await publish(disk, layout, state.logs, site.restrict);
-      return mark;
+      return own;
     }
     const standby = await Standby.open(site);
     standby.onImage = (image) => review.judge(image);
@@ -155,7 +156,7 @@ async function takeOver(site: Site, directory: string, service: Service): Promis
 }
 
 /** Returns the end mark, which is another node's if that was faster. */
-async function endBackup(standby: Standby, first: Timeline, options: PromoteOptions): Promise<EndMark> {
+async function endBackup(standby: Standby, first: Timeline, options: PromoteOptions): Promise<Promotion> {
   const { rounds } = first;
   const timeline = await Timeline.read(rounds.repository);
   if (timeline.head.mark !== null) return timeline.head.mark;
@@ -164,5 +165,5 @@ async function endBackup(standby: Standby, first: Timeline, options: PromoteOpti
   await standby.advance(round);
   const force = options.force === true;
   const { number } = (force ? timeline : first).head;
-  return withReserve(rounds.repository.store, () => new Ending(rounds, force).end(round, number));
+  return new Ending(rounds, force).endIfPossible(round, number);
 }

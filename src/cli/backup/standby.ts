@@ -81,10 +81,12 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
   const round = await site.rounds.read(mark.round);
   const { restoredClusterId, takenAt } = mark;
   const isPlanned = round.nextMs === null && mark.number === round.number + 1;
+  const choice = mark.isUnstored ? ["--at", momentText(takenAt)] : [];
   if (options.json)
     printJson({
       ...roundSummary(round),
       isPlanned,
+      hasEnded: mark.isUnstored !== true,
       restoredClusterId,
       nodes: [node.nodeId],
       directories,
@@ -100,9 +102,13 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
         : "Everything that the old cluster accepted after that moment is lost, and the transactions that were open are aborted.",
     );
     print(
-      `The new cluster's id is ${restoredClusterId}. Promote its other nodes${otherNodesOptions(options)}, start them all, and restart the clients.${otherNodesAdvice(options, cluster)}`,
+      `The new cluster's id is ${restoredClusterId}. Promote its other nodes${otherNodesOptions(options, choice)}, start them all, and restart the clients.${otherNodesAdvice(options, cluster)}`,
     );
   }
+  if (mark.isUnstored)
+    note(
+      `${place} was too full to record the promotion, so the backup has not ended. Stop \`holdfast backup run\` yourself, and give all nodes ${choice.join(" ")}.`,
+    );
   if (round.flaw !== null) note(`The moment may lack records and split transactions, because ${round.flaw}.`);
   warnOfGaps(round);
   note(HOLD_SET);
