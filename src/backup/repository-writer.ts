@@ -8,7 +8,7 @@ import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BAC
 import { expiryScope, unusedRounds } from "./rounds/expiry.js";
 import { chainName } from "./rounds/round.js";
 import { Timeline } from "./rounds/timeline.js";
-import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, STAMP } from "./store.js";
+import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, STAMP } from "./store.js";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
 const WRITER = ".latest-writer";
@@ -295,6 +295,11 @@ export class RepositoryWriter {
 /** Removes one backup, even a damaged one or one that a rotation would keep. */
 export function removeBackup({ store, clusterId }: Repository, id: number): Promise<Removal> {
   return RepositoryWriter.locked(store, clusterId, (writer) => writer.remove({ kind: "request", id }));
+}
+
+/** No backup needs the reserve, so this takes no lock. */
+export function removeReserve(store: BackupStore): Promise<void> {
+  return store.remove([RESERVE]);
 }
 
 export function requireOwner({ store, clusterId: owner }: Repository, clusterId: string): void {

@@ -2,12 +2,11 @@ import { randomBytes } from "node:crypto";
 import type { CutSource } from "../admin/backup/cut.js";
 import { counted, formatBytes } from "../core/base/text.js";
 import { Failure } from "../runtime/failure.js";
-import { type Removal, RepositoryWriter } from "./repository-writer.js";
+import { type Removal, RepositoryWriter, removeReserve } from "./repository-writer.js";
 import type { Service } from "./service.js";
-import { type BackupStore, PlaceFull } from "./store.js";
+import { type BackupStore, PlaceFull, RESERVE } from "./store.js";
 
-/** The object that holds the space for the end mark of a promotion. Its bytes are random, so they do not compress. */
-export const RESERVE = ".reserve";
+/** The reserve's bytes are random, so that they do not compress. */
 const RESERVE_BYTES = 64 * 1024;
 /** Time between two attempts to free a full place, in ms. */
 const FREEING_MS = 10_000;
@@ -80,7 +79,7 @@ export async function withReserve<R>(store: BackupStore, write: () => Promise<R>
     return await write();
   } catch (error) {
     if (!(error instanceof PlaceFull)) throw error;
-    await store.remove([RESERVE]).catch((refusal: unknown) => {
+    await removeReserve(store).catch((refusal: unknown) => {
       throw refusal instanceof Failure ? new PlaceFull(error.message, `${refusal.message} ${refusal.advice}`) : refusal;
     });
     return write();

@@ -45,6 +45,8 @@ export const MANIFESTS = "backups";
 export const OBJECTS = "objects";
 /** The object that marks a place as Holdfast's. It is written first. */
 export const STAMP = "holdfast-backup.json";
+/** The object that holds the space for the end mark of a promotion. */
+export const RESERVE = ".reserve";
 export const LEASE_PREFIX = ".writer-";
 /** Age at which the lease of a writer on another machine is ignored, in ms. */
 export const LEASE_MS = 60_000;
