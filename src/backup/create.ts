@@ -13,6 +13,7 @@ import { RELEASE } from "../runtime/release.js";
 import { isCompacted } from "./early-deletions.js";
 import { History } from "./history.js";
 import { inParallel } from "./parallel.js";
+import { Damage } from "./repository.js";
 import { type Removal, RepositoryWriter } from "./repository-writer.js";
 import { requireRestorable } from "./restored-records.js";
 import { unrecordedText } from "./room.js";
@@ -105,6 +106,12 @@ async function addBackup(
     admin,
     reader: new LogReader(admin, loadDigest()),
     isLocalOnly: options.localOnly === true,
+    // Only a rotation removes what the new backup leaves out.
+    distrustsForeign: options.isBase === true || options.keep !== undefined,
+    read: (object) =>
+      writer.repository
+        .read(object, "")
+        .catch((error: unknown) => (error instanceof Damage ? null : Promise.reject(error))),
     write(bytes) {
       copiedBytes += bytes.length;
       options.onProgress?.(bytes.length);
@@ -133,6 +140,7 @@ async function addBackup(
       end,
       chunks: copies[at].chunks,
       ...retention,
+      ...(copies[at].compaction && { compaction: copies[at].compaction }),
       ...(log.batches && { isGenerated: true }),
     };
   });
@@ -160,8 +168,15 @@ async function addBackup(
 }
 
 function carriedForward(name: LogName, earlier: EarlierLog | undefined): SavedLog {
-  const { start = 0, present: chunks = [], retention } = earlier ?? {};
-  return { ...name, start, end: chunks.at(-1)?.end ?? start, chunks, ...(retention && { retention }) };
+  const { start = 0, present: chunks = [], retention, compaction } = earlier ?? {};
+  return {
+    ...name,
+    start,
+    end: chunks.at(-1)?.end ?? start,
+    chunks,
+    ...(retention && { retention }),
+    ...(compaction && { compaction }),
+  };
 }
 
 /**

@@ -21,7 +21,13 @@ test("status shows the age of the last backup and reports an overdue one, and a 
     return [ms && Math.round(ms / 60_000), findings.filter(({ cause }) => cause === "backup-old").length];
   };
   const report = (minutes: number, intervalMs?: number) =>
-    simulated.admin((admin) => reportBackup(admin, Math.round(admin.runtime.wallMs()) - minutes * 60_000, intervalMs));
+    simulated.admin((admin) =>
+      reportBackup(admin, {
+        location: "here",
+        takenAt: Math.round(admin.runtime.wallMs()) - minutes * 60_000,
+        ...(intervalMs && { intervalMs }),
+      }),
+    );
   const limit = (value: string | null) =>
     simulated.admin((admin) =>
       alterConfigs(admin, parseResource("broker"), [{ name: "holdfast.backup.max.age.ms", value }]),
@@ -31,11 +37,15 @@ test("status shows the age of the last backup and reports an overdue one, and a 
   await limit(null);
   assert.deepEqual(await report(1500).then(look), [1500, 0]);
   assert.deepEqual(await report(1600).then(look), [1600, 1]);
+  assert.deepEqual(await report(1).then(look), [1, 0]);
   assert.deepEqual(await report(4, 5000).then(look), [4, 0]);
   assert.deepEqual(await report(6, 5000).then(look), [6, 1]);
   assert.deepEqual(await limit("0").then(look), [6, 0]);
   await scene.backUp();
-  assert.doesNotMatch(JSON.stringify([...restoredRecords((await Backup.open(scene.store)).image)]), /backup\.time/);
+  assert.doesNotMatch(
+    JSON.stringify([...restoredRecords((await Backup.open(scene.store)).image)]),
+    /backup\.(time|place)/,
+  );
 });
 
 test("a partition without a leader keeps its last copy, in an incomplete backup that replaces no other", async () => {

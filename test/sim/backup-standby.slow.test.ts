@@ -10,7 +10,7 @@ import { Service } from "../../src/backup/service.js";
 import { publish, StagedNode } from "../../src/backup/staging/staged-node.js";
 import { followBackup } from "../../src/backup/standby/follow.js";
 import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/promote.js";
-import { Standby, savedStateOf } from "../../src/backup/standby/standby.js";
+import { lastReportOf, Standby, savedStateOf } from "../../src/backup/standby/standby.js";
 import { sample } from "../support/variants.js";
 import { COMPACTED, RoundsScene } from "./backup-rounds-scene.js";
 import { Crash, StandbyMachine } from "./standby-machine.js";
@@ -46,7 +46,7 @@ async function freshRestore(rounds: RoundsScene, { round, restoredClusterId }: E
   const moment = await Moment.of(store, await foundationOf(store, { ...(await store.read(round)), restoredClusterId }));
   const node = await StagedNode.open(ports, layout);
   await node.advance(moment);
-  await node.finish(moment, [...restoredRecords(moment.image)], null);
+  await node.finish(moment, [...restoredRecords(moment.image), ...lastReportOf(moment.foundation.round)], null);
   await publish(ports.disk, layout, await node.sync(), restrict);
   return machine.contents();
 }

@@ -1,3 +1,4 @@
+import { majorityView } from "../../core/base/majority.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
 import {
@@ -41,6 +42,7 @@ export interface CutLog extends LeaderState {
  * none, and every committed position was reached with records below the ends.
  */
 export interface Cut extends Pick<BrokerState, "clusterId" | "metadata" | "lacksUsers"> {
+  /** In ms since 1970, by the brokers' clocks if they report them. */
   readonly takenAt: number;
   /** The earliest of this machine's and the brokers' clocks, by which deleted records count as expired. */
   readonly earliestMs: number;
@@ -138,9 +140,16 @@ export class Cutter implements CutSource {
       if (!fenced && !ids.includes(id)) return `Broker ${id} is not reachable through this listener.`;
     }
     const { logs, offline } = logsIn(image, survey);
-    const earliestMs = Math.min(takenAt, ...after.flatMap(({ timeMs }) => (timeMs < 0 ? [] : timeMs)));
+    const earliestMs = Math.min(takenAt, Math.round(admin.runtime.wallMs()), ...clocksOf(after));
     const flaw = offlineFlaw(offline) ?? survey.flaw;
     return { clusterId, metadata, lacksUsers, takenAt, earliestMs, image, logs, offline, flaw };
+  }
+
+  /** Returns the time of a majority of the brokers' clocks. This machine's only settles a tie. */
+  private timeOf(clocks: readonly number[]): number {
+    const ownMs = Math.round(this.admin.runtime.wallMs());
+    const { lower, upper, hasMajority } = majorityView(clocks);
+    return hasMajority ? Math.min(Math.max(ownMs, lower), upper) : ownMs;
   }
 
   private async survey(links: readonly BrokerLink[]): Promise<Survey> {
@@ -152,12 +161,13 @@ export class Cutter implements CutSource {
     // The delay lasts until the commits in progress have ended, so it should begin when there are none.
     const lullDueMs = this.nowMs() + LULL_WAIT_MS;
     while (hasCommit(await ask({ onlyInternal: true })) && this.nowMs() < lullDueMs) await runtime.pause(LULL_POLL_MS);
-    const [takenAt, startMs] = [Math.round(runtime.wallMs()), this.nowMs()];
+    const startMs = this.nowMs();
     // Without the delay, an attempt succeeds only if no transaction happens to commit.
     const holdCommits = (this.paidOffMs - startMs) * HOLD_SHARE < SAVED_HOLD_MS;
     const brief = { holdCommits, onlyInternal: true };
     let before: BrokerState[];
     let positions: BrokerState[];
+    let takenAt: number;
     let records: BrokerState[];
     let after: BrokerState[];
     try {
@@ -168,6 +178,7 @@ export class Cutter implements CutSource {
       }
       // Positions come first, so that the cut has what a consumer read and wrote before it committed.
       positions = await ask(brief);
+      takenAt = this.timeOf(clocksOf(positions));
       records = await ask({ holdCommits });
     } finally {
       if (holdCommits)
@@ -177,6 +188,10 @@ export class Cutter implements CutSource {
     const isTorn = hasCommit([...before, ...after]) || after.some(({ commits }, at) => commits !== before[at].commits);
     return { takenAt, first, positions, records, after, flaw: isTorn ? "a transaction was being committed" : null };
   }
+}
+
+function clocksOf(states: readonly BrokerState[]): number[] {
+  return states.flatMap(({ timeMs }) => (timeMs < 0 ? [] : timeMs));
 }
 
 export function offlineFlaw(offline: readonly LogName[]): string | null {

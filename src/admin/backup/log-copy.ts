@@ -1,8 +1,9 @@
 import { nameOf } from "../../core/base/topic-partition.js";
 import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
 import { hasOvertaken } from "../../core/storage/compaction/tombstone-rules.js";
+import { loadDigest } from "../../runtime/codecs/digest.js";
 import type { Admin } from "../admin.js";
-import { type Comparison, compareLastBatch, hasDeleteHorizon } from "./batches.js";
+import { type Comparison, checkedBatches, compareLastBatch, hasDeleteHorizon } from "./batches.js";
 import type { CutLog } from "./cut.js";
 import { type LogReader, OutdatedCut, RemoteUnreadable } from "./log-reader.js";
 import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.js";
@@ -20,7 +21,11 @@ export interface CopyContext {
   readonly reader: LogReader;
   /** Whether to leave out the records that are only in remote storage. */
   readonly isLocalOnly: boolean;
+  /** Whether to copy another Kafka's compacted logs again. It does not tell whether it has compacted them since. */
+  readonly distrustsForeign: boolean;
   write(bytes: Uint8Array): Promise<StoredObject>;
+  /** Returns a stored object; null if it is damaged or missing. */
+  read(object: StoredObject): Promise<Uint8Array | null>;
 }
 
 /** A partition in an earlier backup. */
@@ -32,20 +37,37 @@ export interface EarlierLog extends SavedLog {
   readonly reusable: readonly Chunk[];
 }
 
+/** A time on both clocks. The wall clock may be set back, and the other one stops while the machine is suspended. */
+export interface Instant {
+  readonly wallMs: number;
+  readonly monotonicMs: number;
+}
+
+export function instantOf({ runtime }: Admin): Instant {
+  return { wallMs: runtime.wallMs(), monotonicMs: runtime.monotonicNs() / 1e6 };
+}
+
 /** A log and the time when its copy began. */
 export interface Origin {
   readonly log: CutLog;
-  readonly atMs: number;
+  readonly at: Instant;
 }
 
 /**
  * Returns whether a gap may have held the tombstone or the marker for a record in a copy. Apache Kafka and earlier
  * releases do not report what they have removed, but wait `delete.retention.ms` after the cleaning that removed the record.
  */
-export function mayLackTombstones(origin: Origin | null, log: CutLog, nowMs: number): boolean {
+export function mayLackTombstones(origin: Origin | null, log: CutLog, now: Instant): boolean {
   if (origin?.log.leaderEpoch !== log.leaderEpoch || origin.log.refills !== log.refills) return true;
   if (hasOvertaken(log, origin.log.cleanBelow)) return true;
-  return log.cleanedOffset !== origin.log.cleanedOffset && nowMs - origin.atMs >= log.deleteRetentionMs / 2;
+  const elapsedMs = Math.max(now.wallMs - origin.at.wallMs, now.monotonicMs - origin.at.monotonicMs);
+  return log.cleanedOffset !== origin.log.cleanedOffset && elapsedMs >= log.deleteRetentionMs / 2;
+}
+
+/** Returns a text that changes whenever compaction may have changed a log; undefined if it has never run. */
+function compactionOf({ cleanedOffset, cleanBelow, forgottenBelow }: CutLog): string | undefined {
+  const offsets = [cleanedOffset, cleanBelow, forgottenBelow];
+  return offsets.some((offset) => offset > 0) ? offsets.join() : undefined;
 }
 
 /** The copy of one partition. It begins with the chunks of an earlier backup, and grows from cut to cut. */
@@ -55,6 +77,8 @@ export class LogCopy {
   start: number = Number.POSITIVE_INFINITY;
   /** The records before `start` that the cluster has; null if there are none. */
   missing: MissingRecords | null = null;
+  /** As in a `SavedLog`. */
+  compaction: string | undefined;
   /** Ids of the earlier backups that have other records than the cluster at the same offsets. */
   readonly contradicted = new Set<number>();
   private readonly context: CopyContext;
@@ -91,7 +115,8 @@ export class LogCopy {
       this.localStart = await this.context.reader.localStartOf(log);
       this.moveStart(log);
       await this.dropOutdated(log);
-      if (this.chunks.length === 0) this.origin = { log, atMs: this.context.admin.runtime.wallMs() };
+      if (this.chunks.length === 0)
+        [this.origin, this.compaction] = [{ log, at: instantOf(this.context.admin) }, compactionOf(log)];
       await this.copy(log, buffer);
       // A removed record may have been replaced by one beyond this cut, but not beyond the next.
       return this.hasGaps ? `${nameOf(log)} was compacted while it was copied.` : null;
@@ -119,7 +144,8 @@ export class LogCopy {
     const { omission: reason } = this;
     const start = reason === null ? from : this.localStart;
     if (start < this.start) {
-      this.chunks = [...(this.earlier.find((each) => each.start <= start)?.reusable ?? [])];
+      const { reusable = [], compaction } = this.earlier.find((each) => each.start <= start) ?? {};
+      [this.chunks, this.compaction] = [[...reusable], compaction];
       [this.origin, this.matchedEpoch, this.hasGaps] = [null, -1, false];
     }
     this.start = start;
@@ -127,20 +153,47 @@ export class LogCopy {
   }
 
   private async dropOutdated(log: CutLog): Promise<void> {
-    if (this.hasGaps && mayLackTombstones(this.origin, log, this.context.admin.runtime.wallMs())) this.chunks = [];
+    if (this.hasGaps && mayLackTombstones(this.origin, log, instantOf(this.context.admin))) this.chunks = [];
     this.hasGaps = false;
     this.chunks = this.chunks.filter(({ end }) => end > this.start && end <= log.highWatermark);
+    await this.dropDeleted(log);
     if (this.matchedEpoch === log.leaderEpoch) return;
     await this.findContradictions(log);
     if (this.matchedEpoch < 0) {
-      // Without this, the copy of a compacted log would grow forever. A tiered log reports only its local size.
-      if (!log.isTiered && sizeOf(this.chunks) > 2 * log.sizeBytes + CHUNK_BYTES) this.chunks = [];
+      if (this.isCompactedDifferently(log)) this.chunks = [];
       this.dropSmallChunks(log);
     }
     // After an unclean election, the same offsets can hold other records.
     while (this.chunks.length > 0 && (await this.compare(this.chunks[this.chunks.length - 1], log)) !== "same")
       this.chunks.pop();
     this.matchedEpoch = log.leaderEpoch;
+  }
+
+  /** Returns whether the reused chunks may have records that the leader has compacted away, or the reverse. */
+  private isCompactedDifferently(log: CutLog): boolean {
+    if (log.isForeign && !this.context.distrustsForeign) return false;
+    if (this.compaction !== compactionOf(log)) return true;
+    // After a crash, a leader's offsets no longer show that it removes tombstones.
+    return this.compaction !== undefined && !log.isTiered && sizeOf(this.chunks) > log.sizeBytes;
+  }
+
+  /** Stores the first chunk again without the batches below the log's start, so that these leave with the rotation. */
+  private async dropDeleted(log: CutLog): Promise<void> {
+    const { context, chunks, start } = this;
+    if (chunks.length === 0 || (chunks[0].start ?? 0) >= start) return;
+    const bytes = await context.read(chunks[0]);
+    if (bytes === null) {
+      this.chunks = [];
+      return;
+    }
+    let [deleted, gaps] = [0, chunks[0].end - start];
+    for (const batch of checkedBatches(bytes, loadDigest(), nameOf(log))) {
+      if (lastOffset(batch, 0) < start) deleted += batch.length;
+      else gaps += Math.max(0, start - baseOffset(batch, 0)) - recordCount(batch, 0);
+    }
+    const { gaps: _all, ...chunk } = chunks[0];
+    const rest = deleted > 0 && (await context.write(bytes.subarray(deleted)));
+    chunks[0] = { ...chunk, ...rest, start, ...(gaps > 0 && { gaps }) };
   }
 
   private dropSmallChunks({ highWatermark, cleanedOffset }: CutLog): void {
@@ -181,7 +234,8 @@ export class LogCopy {
     const store = async (bytes: Uint8Array): Promise<void> => {
       if (bytes.length === 0) return;
       const cleaning = { ...(gaps > 0 && { gaps }), ...(hasHorizon && { hasHorizon }) };
-      this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc, ...cleaning });
+      const first = this.chunks.length === 0 && this.start > 0 && { start: this.start };
+      this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc, ...cleaning, ...first });
       [length, gaps, hasHorizon] = [0, 0, false];
     };
     for (let isDone = end >= log.highWatermark; !isDone; ) {

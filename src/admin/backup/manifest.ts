@@ -19,6 +19,8 @@ export interface Chunk extends StoredObject {
   readonly gaps?: number;
   /** Present if compaction has marked a batch with the time at which its tombstones may go. */
   readonly hasHorizon?: true;
+  /** In a log's first chunk, an offset below which it has no whole batch. Earlier releases lack this field. */
+  readonly start?: number;
 }
 
 export interface LogName {
@@ -33,6 +35,8 @@ export interface SavedLog extends LogName {
   readonly chunks: readonly Chunk[];
   /** Present if the log was generated from the positions of another Kafka, so that it does not continue an earlier one. */
   readonly isGenerated?: true;
+  /** How far the leader had compacted the log when its copy began; absent if not at all, and in earlier releases. */
+  readonly compaction?: string;
   /** The leader's limits; −1 for none, and absent in the backups of earlier releases. */
   readonly retention?: { readonly ms: number; readonly bytes: number; readonly isHeld?: true };
 }

@@ -41,11 +41,14 @@ async function newerBackup(
 ): Promise<Manifest | null> {
   const { at = Number.POSITIVE_INFINITY, allowIncomplete = false } = choice;
   let found: Manifest | null = null;
+  let isPast = false;
   for (const id of (await repository.ids()).filter((each) => each > (round?.chain.base ?? 0))) {
     const manifest = await repository.manifest(id);
     if (manifest === null) continue;
-    if (manifest.takenAt > at) break;
-    if (manifest.takenAt > (round?.takenAt ?? 0) && (allowIncomplete || flawOf(manifest) === null)) found = manifest;
+    // A backup that follows one from after `at` is later too, whatever its clock said.
+    isPast ||= manifest.takenAt > at;
+    const isNewer = manifest.takenAt > (round?.takenAt ?? 0) && (!isPast || manifest.takenAt === at);
+    if (isNewer && (allowIncomplete || flawOf(manifest) === null)) found = manifest;
   }
   return found;
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { compareLastBatch, hasDeleteHorizon } from "../../admin/backup/batches.js";
 import type { CutLog } from "../../admin/backup/cut.js";
-import { mayLackTombstones, type Origin } from "../../admin/backup/log-copy.js";
+import { type Instant, mayLackTombstones, type Origin } from "../../admin/backup/log-copy.js";
 import { type Chunk, type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.js";
 import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
 import type { Parts, Placement } from "./parts.js";
@@ -59,17 +59,20 @@ export class LogTail {
   }
 
   /** Prepares to read up to a cut. `isDoubted` compares the log with the copy even if it seems unchanged. */
-  aim(log: CutLog, nowMs: number, isDoubted: boolean): void {
-    if (this.mayLackTombstones(log, nowMs)) this.restart(log, []);
+  aim(log: CutLog, now: Instant, isDoubted: boolean): void {
+    if (this.mayLackTombstones(log, now)) this.restart(log, []);
     [this.gap, this.problem] = [null, null];
     if (log.highWatermark < this.entry.end) this.fallBack(log);
     if (log.logStartOffset > this.entry.end) this.restart(log, []);
+    // A copy with records is compared first, because the cluster may have lost its last ones too.
+    if (this.hasRegained(log) && this.entry.end === this.entry.start) this.restart(log, this.baseChunks(log));
     const { entry } = this;
     entry.start = Math.max(entry.start, log.logStartOffset);
     this.isAtCut = entry.end >= log.highWatermark;
     // Comparing before each read also notices a cluster that has gone back in time within a leader epoch.
-    this.mustCompare = entry.end > entry.start && (!this.isAtCut || isDoubted || entry.leaderEpoch !== log.leaderEpoch);
-    if (entry.end === entry.start) [this.origin, entry.leaderEpoch] = [{ log, atMs: nowMs }, log.leaderEpoch];
+    const mayDiffer = isDoubted || entry.leaderEpoch !== log.leaderEpoch || this.hasRegained(log);
+    this.mustCompare = entry.end > entry.start && (!this.isAtCut || mayDiffer);
+    if (entry.end === entry.start) [this.origin, entry.leaderEpoch] = [{ log, at: now }, log.leaderEpoch];
   }
 
   /** Takes the whole of a generated log, unless it is unchanged. */
@@ -82,11 +85,11 @@ export class LogTail {
   }
 
   /** Takes the batches that were fetched from `fetchOffset`. Returns false if they brought no progress. */
-  take(log: CutLog, batches: Iterable<Uint8Array>, parts: Parts, nowMs: number): boolean {
+  take(log: CutLog, batches: Iterable<Uint8Array>, parts: Parts, now: Instant): boolean {
     const { entry, fetchOffset } = this;
     for (const batch of batches) {
       if (this.mustCompare && !this.compare(log, batch)) {
-        this.aim(log, nowMs, true);
+        this.aim(log, now, true);
         return true;
       }
       if (this.isAtCut) break;
@@ -123,33 +126,44 @@ export class LogTail {
     const verdict = compareLastBatch(entry, batch);
     if (verdict === "replaced") this.fallBack(log);
     else if (verdict === "compacted" && entry.leaderEpoch !== log.leaderEpoch) this.restart(log, []);
+    else if (this.hasRegained(log)) this.restart(log, this.baseChunks(log));
     else [this.mustCompare, entry.leaderEpoch] = [false, log.leaderEpoch];
     return !this.mustCompare;
   }
 
-  private mayLackTombstones(log: CutLog, nowMs: number): boolean {
+  private mayLackTombstones(log: CutLog, now: Instant): boolean {
     const { gap, origin } = this;
     if (gap === null) return false;
-    if (origin !== null) return mayLackTombstones(origin, log, nowMs);
+    if (origin !== null) return mayLackTombstones(origin, log, now);
     const isSameLog = gap.log.leaderEpoch === log.leaderEpoch && gap.log.refills === log.refills;
     // A broker that has a gap but no clean offset does not report what it has forgotten.
     return !isSameLog || log.cleanBelow === 0 || log.forgottenBelow > gap.offset;
+  }
+
+  /** Returns whether the cluster has records before the copy's start again, as after a rollback. */
+  private hasRegained(log: CutLog): boolean {
+    return log.logStartOffset < this.entry.start;
   }
 
   /** Goes back to the last chunk of the base that may still match. */
   private fallBack(log: CutLog): void {
     const { entry } = this;
     this.hasDiverged = true;
-    const chunks = this.base?.chunks.slice(0, entry.chunks) ?? [];
     this.restart(
       log,
-      chunks.filter(({ end }) => end < entry.end && end <= log.highWatermark),
+      this.baseChunks(log).filter(({ end }) => end < entry.end),
     );
   }
 
+  /** Returns the chunks of the base with which a new copy of the log can begin. */
+  private baseChunks({ logStartOffset, highWatermark }: CutLog): Chunk[] {
+    const { base, entry } = this;
+    const chunks = base?.chunks.slice(0, entry.chunks).filter(({ end }) => end <= highWatermark) ?? [];
+    return (base?.start ?? 0) <= logStartOffset && (chunks.at(-1)?.end ?? 0) > logStartOffset ? chunks : [];
+  }
+
   private restart(log: CutLog, chunks: readonly Chunk[]): void {
-    const start = chunks.length === 0 ? log.logStartOffset : (this.base as SavedLog).start;
-    this.entry = { ...newEntry(log, start, chunks, this.round), cleanedIn: this.round };
+    this.entry = { ...newEntry(log, log.logStartOffset, chunks, this.round), cleanedIn: this.round };
     [this.pieces, this.origin] = [[], null];
   }
 }

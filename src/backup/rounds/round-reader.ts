@@ -1,5 +1,6 @@
 import type { Admin } from "../../admin/admin.js";
 import type { Cut, CutLog } from "../../admin/backup/cut.js";
+import { instantOf } from "../../admin/backup/log-copy.js";
 import { type LogReader, OutdatedCut } from "../../admin/backup/log-reader.js";
 import { keyOf, type LogName } from "../../admin/backup/manifest.js";
 import { groupBy } from "../../core/base/group-by.js";
@@ -53,7 +54,11 @@ export class RoundReader {
       for (const { log, tail } of jobs)
         if (log.batches !== undefined) tail.replace(log, log.batches, parts);
         else
-          tail.aim(log, runtime.wallMs(), this.isInDoubt || tail.problem !== null || this.unreadable.has(keyOf(log)));
+          tail.aim(
+            log,
+            instantOf(this.admin),
+            this.isInDoubt || tail.problem !== null || this.unreadable.has(keyOf(log)),
+          );
       this.isInDoubt = false;
       const byLeader = [...groupBy(jobs, ({ log }) => log.leader).values()];
       await inParallel(byLeader, PARALLEL_LEADERS, (own) => this.readFromLeader(own, parts));
@@ -80,7 +85,7 @@ export class RoundReader {
       let hasProgress = false;
       for (const { log, tail, offset } of open) {
         try {
-          if (tail.take(log, batchesOf(log), parts, runtime.wallMs())) hasProgress = true;
+          if (tail.take(log, batchesOf(log), parts, instantOf(this.admin))) hasProgress = true;
           else if (empty >= EMPTY_RESPONSES.limit) tail.problem = `${nameOf(log)} had no records at offset ${offset}`;
         } catch (error) {
           if (!(error instanceof Failure || error instanceof OutdatedCut)) throw error;

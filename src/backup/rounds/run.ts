@@ -45,7 +45,7 @@ export interface RunOptions {
 /** Backs up until the service is stopped, and returns the last round. Once it has started, it outlasts any outage. */
 export async function runBackup(options: RunOptions): Promise<Round> {
   const { store, source, service } = options;
-  const { clusterId, image } = await source.take();
+  const { clusterId, image, takenAt } = await source.take();
   requireRestorable(image);
   if ((await store.get(STAMP)) === null) await RepositoryWriter.locked(store, clusterId, async () => undefined);
   const repository = await Repository.open(store);
@@ -64,7 +64,7 @@ export async function runBackup(options: RunOptions): Promise<Round> {
   };
   const writer = await RoundWriter.resume({ ...options, persist, warn: service.say }, await Timeline.read(repository));
   await room.reserve();
-  return new Run(options, writer, room).run();
+  return new Run(options, writer, room, takenAt).run();
 }
 
 class Run {
@@ -81,14 +81,14 @@ class Run {
   private baseRetryMs = FIRST_BASE_RETRY_MS;
   private replacedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: RunOptions, writer: RoundWriter, room: Room) {
+  constructor(options: RunOptions, writer: RoundWriter, room: Room, nowMs: number) {
     const { service, intervalMs, baseIntervalMs } = options;
     this.options = options;
     this.writer = writer;
     this.room = room;
     const [report, onMissing] = [this.report.bind(this), this.replaceMissing.bind(this)];
     this.audit = new Audit({ service, intervalMs, report, onMissing }, writer.rounds);
-    const ageMs = writer.base === null ? baseIntervalMs : Math.max(0, service.time.wallMs() - writer.base.takenAt);
+    const ageMs = writer.base === null ? baseIntervalMs : Math.abs(nowMs - writer.base.takenAt);
     this.baseDueMs = service.monotonicMs() + baseIntervalMs - ageMs;
   }
 
@@ -153,8 +153,9 @@ class Run {
   }
 
   private async report(takenAt: number | null): Promise<void> {
-    const { service, source, baseAdmin, intervalMs } = this.options;
-    const warning = source.isForeign ? null : await reportBackup(baseAdmin, takenAt ?? 1, intervalMs);
+    const { service, source, baseAdmin, store, intervalMs } = this.options;
+    if (source.isForeign) return;
+    const warning = await reportBackup(baseAdmin, { location: store.location, takenAt, intervalMs });
     if (warning !== null) service.warn("report", warning);
   }
 

@@ -90,13 +90,47 @@ export class Timeline {
     return this.live.flatMap(({ spans }) => spans);
   }
 
-  /** Returns the last round up to a time; null if there is none. Throws a `Damage` if a damaged one may be that round. */
+  /**
+   * Returns the last round up to a time; null if there is none. Throws a `Damage` if a damaged one may be that round,
+   * and a `Failure` if a wrong clock leaves more than one answer.
+   */
   async at(timeMs: number, allowsIncomplete: boolean): Promise<Stored<Round> | null> {
-    const { head, rounds } = this;
+    const { head } = this;
     if (head.damage !== null && timeMs > (head.round?.takenAt ?? 0)) throw head.damage;
-    const span = this.spans.findLast(({ from, isComplete }) => from <= timeMs && (isComplete || allowsIncomplete));
-    if (span === undefined || span.to < timeMs) this.requireSummaryAfter(span);
-    if (span === undefined) return null;
+    const spans = this.candidatesFor(timeMs, allowsIncomplete);
+    if (spans.length === 0) this.requireSummaryAfter(undefined);
+    const found: (Stored<Round> | null)[] = [];
+    for (const span of spans) found.push(span && (await this.lastIn(span, timeMs)));
+    if (found.length <= 1) return found.at(0) ?? null;
+    const exact = found.findLast((round) => round?.takenAt === timeMs);
+    if (exact) return exact;
+    const times = found.flatMap((round) => (round === null ? [] : momentText(round.takenAt)));
+    throw new Failure(
+      `The moment before ${momentText(timeMs)} is uncertain, because a clock was wrong while the backup was written.`,
+      `Choose one with its exact time, such as --at ${times.join(" or --at ")}. \`holdfast backup list\` shows the periods in the order in which they were written.`,
+    );
+  }
+
+  /**
+   * Returns the spans that may have the last moment up to a time, with null if there may be no such moment. That is one
+   * span if the times ascend with the rounds' numbers.
+   */
+  private candidatesFor(timeMs: number, allowsIncomplete: boolean): (Span | null)[] {
+    const { spans } = this;
+    const begun = spans.filter(({ from, isComplete }) => from <= timeMs && (isComplete || allowsIncomplete));
+    const around = begun.filter(({ to }) => timeMs <= to);
+    if (around.length > 0) return around;
+    const last = begun.at(-1);
+    if (last === undefined || timeMs === Number.POSITIVE_INFINITY) return begun.slice(-1);
+    const nearest = begun.reduce((best, each) => (each.to >= best.to ? each : best));
+    const firstLater = spans.find(({ from }) => from > timeMs)?.first ?? Number.POSITIVE_INFINITY;
+    const before = begun.findLast(({ first }) => first < firstLater) ?? null;
+    return [...new Set([before, nearest, last])];
+  }
+
+  private async lastIn(span: Span, timeMs: number): Promise<Stored<Round>> {
+    const { rounds } = this;
+    if (span.to < timeMs) this.requireSummaryAfter(span);
     if (span.to <= timeMs) return rounds.read(span.last);
     let found = await rounds.read(span.first);
     let damage: Damage | null = null;

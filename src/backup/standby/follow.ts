@@ -83,7 +83,7 @@ async function approach(standby: Standby, round: Stored<Round>, service: Service
   if (reached !== null && reached.number >= round.number) return false;
   if (round.flaw !== null) {
     service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
-    if (reached?.flaw === null && round.takenAt < reached.takenAt + LINGER_MS) return false;
+    if (reached?.flaw === null && Math.abs(round.takenAt - reached.takenAt) < LINGER_MS) return false;
   }
   if (reached !== null && reached.number + 1 < round.chain.first)
     service.warn(

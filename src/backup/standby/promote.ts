@@ -115,7 +115,12 @@ async function chooseMoment(
 ): Promise<Stored<Round>> {
   const round = await chosenRound(timeline, options);
   if (round === null) throw noMoment(timeline, options);
-  if (options.at === undefined && reached !== null && reached.takenAt > round.takenAt) {
+  if (
+    options.at === undefined &&
+    reached !== null &&
+    reached.number > round.number &&
+    reached.takenAt > round.takenAt
+  ) {
     throw new Failure(
       `This standby is at ${momentText(reached.takenAt)}, but ${timeline.rounds.repository.store.location} lacks the rounds after ${momentText(round.takenAt)}.`,
       `Use a place that has them. --at ${momentText(round.takenAt)} discards the standby's later records, so copy its directories first.`,

@@ -1,4 +1,6 @@
+import { BACKUP_INTERVAL, BACKUP_TIME } from "../../core/base/backup-time.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
+import { ConfigResource } from "../../core/metadata/image.js";
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import type { Disk, Ports } from "../../core/ports/index.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
@@ -176,9 +178,20 @@ export class Standby {
     users: readonly MetadataRecord[] = [],
   ): Promise<void> {
     const { rounds, layout, restrict } = this.site;
-    const moment = await this.advance({ ...(await rounds.read(round)), restoredClusterId });
+    const promoted = await rounds.read(round);
+    const moment = await this.advance({ ...promoted, restoredClusterId });
     const { losses } = clusterOf(this.site, moment.image, initialVoters).protection;
-    await this.node.finish(moment, [...restoredRecords(moment.image), ...users], initialVoters, losses.length === 0);
+    const records = [...restoredRecords(moment.image), ...lastReportOf(promoted), ...users];
+    await this.node.finish(moment, records, initialVoters, losses.length === 0);
     await publish(this.disk, layout, await this.save(true), restrict);
   }
+}
+
+/** The promoted moment is the new cluster's last backup, so the alert follows unless a new one is started. */
+export function lastReportOf({ takenAt, intervalMs }: Round): MetadataRecord[] {
+  return Object.entries({ [BACKUP_TIME]: takenAt, [BACKUP_INTERVAL]: intervalMs }).map(([name, value]) => ({
+    kind: "ConfigRecord",
+    version: 0,
+    value: { resourceType: ConfigResource.broker, resourceName: "", name, value: String(value) },
+  }));
 }

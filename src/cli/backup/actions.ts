@@ -29,9 +29,10 @@ export async function create(directory: string, options: CreateOptions): Promise
   const { manifest, copiedBytes, removals } = await withAdmin(options, async (admin) => {
     const source = await chooseSource(admin, options);
     const created = await createBackup(admin, store, { ...options, source, onProgress });
+    const { id, takenAt } = created.manifest;
     const warning =
       flawOf(created.manifest) === null && !source.isForeign
-        ? await reportBackup(admin, created.manifest.takenAt)
+        ? await reportBackup(admin, { location: store.location, takenAt, isFirst: id === 1 })
         : null;
     if (warning !== null) note(warning);
     return created;

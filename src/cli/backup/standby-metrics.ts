@@ -2,12 +2,12 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { parseBootstrapServers } from "../../admin/client/addresses.js";
 import type { NewCluster } from "../../backup/new-cluster.js";
+import type { MomentAge } from "../../backup/rounds/moment-age.js";
 import { Failure, messageOf } from "../../runtime/failure.js";
-import { wallMs } from "../../runtime/time/real-time.js";
 
 export interface StandbyState {
-  /** Time of the last complete moment, in ms since 1970; 0 before the first. */
-  completeMs: number;
+  /** Of the last complete moment. */
+  readonly age: MomentAge;
   /** Null until the standby has read the metadata. */
   cluster: NewCluster | null;
 }
@@ -24,9 +24,10 @@ export async function serveMetrics(address: string, state: StandbyState): Promis
   return server;
 }
 
-function metricsOf({ completeMs, cluster }: StandbyState): string {
+function metricsOf(state: StandbyState): string {
+  const { cluster } = state;
   const age = gauge("age_seconds", "Age of the last complete moment that this standby has reached.", [
-    ["", (wallMs() - completeMs) / 1000],
+    ["", Math.round(state.age.ms()) / 1000],
   ]);
   if (cluster === null) return age;
   const brokers = gauge(

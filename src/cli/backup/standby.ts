@@ -2,6 +2,7 @@ import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import type { NewCluster } from "../../backup/new-cluster.js";
 import { Repository } from "../../backup/repository.js";
 import { asDiskFailure, filePorts, layoutOf, restrict, withEmptyDirectories } from "../../backup/restore.js";
+import { MomentAge } from "../../backup/rounds/moment-age.js";
 import { momentText } from "../../backup/rounds/round.js";
 import { RoundStore } from "../../backup/rounds/round-store.js";
 import { Service } from "../../backup/service.js";
@@ -42,7 +43,7 @@ export interface PromoteOptions extends TargetOptions {
 export async function follow(place: string, options: FollowOptions): Promise<void> {
   limitGarbage(NOMINAL_MEMORY_BYTES);
   let reachedMs = 0;
-  const state: StandbyState = { completeMs: 0, cluster: null };
+  const state: StandbyState = { age: new MomentAge(THIS_PROCESS), cluster: null };
   let isFirst = true;
   const site = await siteOf(place, nodeOf(options), options, {
     onProgress: progress("Copied", () => isFirst),
@@ -54,7 +55,7 @@ export async function follow(place: string, options: FollowOptions): Promise<voi
       if (options.json) printJson({ ...roundSummary(round), ...clusterSummary(state.cluster) });
       else if (isFirst) print(`Node ${site.layout.nodeId} is at ${momentText(round.takenAt)}, and follows ${place}.`);
       [reachedMs, isFirst] = [round.takenAt, false];
-      if (round.flaw === null) state.completeMs = round.takenAt;
+      if (round.flaw === null) state.age.onSeen(round.takenAt);
     }),
   ).finally(() => server?.close().closeAllConnections());
   const reasons = {

@@ -1,4 +1,5 @@
 import { parseSuperUsers } from "../../config/security/super-users.js";
+import { comparableTimeMs } from "../../metadata/controller/broker-clocks.js";
 import { isInternalTopic } from "../../metadata/coordinator-types.js";
 import type { RecordInput } from "../../protocol/records/builder.js";
 import { principalTexts } from "../../security/principal.js";
@@ -40,7 +41,7 @@ export function respondToBackup(call: BrokerCall<"backup">): void {
     lacksUsers: !showsUsers && scope.image.scram.size > 0,
     commits: coordinator.commits.count,
     isCommitting: coordinator.shards().some(mayBeCommitting),
-    timeMs: scope.ports.clock.wallMs(),
+    timeMs: Math.floor(comparableTimeMs(scope.ports.clock)),
     partitions,
   };
   if (holdCommits) coordinator.commits.hold();

@@ -1,33 +1,72 @@
+import {
+  BACKUP_INTERVAL,
+  BACKUP_PLACE,
+  BACKUP_TIME,
+  NO_MOMENT,
+  type PlaceReport,
+  parsePlaceReport,
+} from "../../base/backup-time.js";
+import { escapeControls } from "../../base/control-characters.js";
+import { groupBy } from "../../base/group-by.js";
 import type { NodeConfig } from "../../config/node-config.js";
-import type { MetadataImage } from "../../metadata/image.js";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import { durationText, type Finding, finding } from "./findings.js";
 
 const MAX_AGE = "holdfast.backup.max.age.ms";
 /** A nightly backup may take two hours. */
 const NIGHTLY_MAX_AGE_MS = 26 * 3_600_000;
-/** A continuous backup reports only once a minute. */
+/** A continuous backup reports only every minute or two. */
 const CONTINUOUS_MAX_AGE_MS = 300_000;
 
-/** Returns the age of the last complete backup, in ms; null if none has been reported. */
-export function backupAgeMs(config: NodeConfig, image: MetadataImage, nowMs: number): number | null {
-  const timeMs = new ImageConfigs(config).brokerValues(image).number("holdfast.backup.time.ms");
-  return timeMs <= 0 ? null : Math.max(0, nowMs - timeMs);
+/** What `create` or `run` has last reported about a place. Its `location` is empty if that is unknown. */
+export interface BackupPlace extends PlaceReport {
+  /** The configs with its reports. */
+  readonly names: readonly string[];
+  readonly ageMs: number;
 }
 
-/** The message is the same on all nodes, so that `status` shows it once. */
-export function backupFindings(config: NodeConfig, image: MetadataImage, nowMs: number): Finding[] {
+export function backupPlaces(config: NodeConfig, image: MetadataImage, nowMs: number): BackupPlace[] {
   const values = new ImageConfigs(config).brokerValues(image);
-  const [timeMs, intervalMs, setMs] = [
-    values.number("holdfast.backup.time.ms"),
-    values.number("holdfast.backup.interval.ms"),
-    values.number(MAX_AGE),
-  ];
-  const defaultMs = intervalMs > 0 ? Math.max(CONTINUOUS_MAX_AGE_MS, 3 * intervalMs) : NIGHTLY_MAX_AGE_MS;
-  const maxAgeMs = setMs < 0 ? defaultMs : setMs;
-  const isOld = timeMs > 0 ? nowMs - timeMs > maxAgeMs : setMs > 0;
-  if (maxAgeMs === 0 || !isOld) return [];
-  const state = timeMs > 0 ? "The last complete backup is overdue" : "No complete backup has been reported";
-  const message = `${state}: one is expected every ${durationText(maxAgeMs)}. Check the output of \`holdfast backup\`, or change ${MAX_AGE}.`;
-  return [finding("backup-old", null, message)];
+  const [timeMs, intervalMs] = [values.number(BACKUP_TIME), values.number(BACKUP_INTERVAL)];
+  const reports = [...image.configs.of(ConfigResource.broker, "")].flatMap(([name, text]) => {
+    const report = name.startsWith(BACKUP_PLACE) ? parsePlaceReport(text) : null;
+    // An operator deletes the interval when no continuous backup is expected any more.
+    return report === null || (report.intervalMs > 0 && intervalMs === 0) ? [] : { ...report, name };
+  });
+  const byPlace = groupBy(reports, ({ location, intervalMs }) => `${intervalMs > 0} ${location}`);
+  const places: Omit<BackupPlace, "ageMs">[] = [...byPlace.values()].map((own) => ({
+    ...own.reduce((newest, each) => (each.timeMs > newest.timeMs ? each : newest)),
+    names: own.map(({ name }) => name).sort(),
+  }));
+  // Neither a promotion nor an earlier release names a place.
+  if (places.length === 0 && timeMs > 0) places.push({ names: [], location: "", timeMs, intervalMs });
+  // A time in the future proves no backup.
+  return places.map((place) => ({ ...place, ageMs: Math.abs(nowMs - place.timeMs) }));
+}
+
+/** The messages are the same on all nodes, so that `status` shows each once. */
+export function backupFindings(config: NodeConfig, image: MetadataImage, nowMs: number): Finding[] {
+  const setMs = new ImageConfigs(config).brokerValues(image).number(MAX_AGE);
+  if (setMs === 0) return [];
+  const places = backupPlaces(config, image, nowMs);
+  const overdue = (state: string, maxAgeMs: number, more = ""): Finding => {
+    const message = `${state}: one is expected every ${durationText(maxAgeMs)}. Check the output of \`holdfast backup\`, or change ${MAX_AGE}.`;
+    return finding("backup-old", null, message + more);
+  };
+  if (places.length === 0) return setMs > 0 ? [overdue("No complete backup has been reported", setMs)] : [];
+  return places.flatMap(({ names, location, timeMs, intervalMs, ageMs }) => {
+    const defaultMs = intervalMs > 0 ? Math.max(CONTINUOUS_MAX_AGE_MS, 3 * intervalMs) : NIGHTLY_MAX_AGE_MS;
+    const maxAgeMs = setMs < 0 ? defaultMs : setMs;
+    if (ageMs <= maxAgeMs) return [];
+    if (location === "") return overdue("The last complete backup is overdue", maxAgeMs);
+    const where = escapeControls(location).replaceAll("\n", "\\n");
+    return overdue(
+      timeMs === NO_MOMENT
+        ? `${where} has lost objects, and has no complete backup`
+        : `The last complete backup in ${where} is overdue`,
+      maxAgeMs,
+      ` If that place is no longer used, run \`holdfast config delete broker ${names.join(" ")}\`.`,
+    );
+  });
 }

@@ -14,7 +14,7 @@ import type { BrokerService } from "../broker/broker-service.js";
 import type { DiskTrouble } from "../disks/disk-watch.js";
 import type { LinkWatch } from "../links/link-watch.js";
 import type { WrongAddresses } from "../links/wrong-addresses.js";
-import { backupAgeMs, backupFindings } from "./backup-findings.js";
+import { type BackupPlace, backupFindings, backupPlaces } from "./backup-findings.js";
 import {
   agreementFindings,
   cleanerFindings,
@@ -121,10 +121,14 @@ export class NodeHealth {
     ];
   }
 
-  /** Returns the age of the last complete backup, in ms; null if none is known. */
-  backupAgeMs(): number | null {
+  backupPlaces(): BackupPlace[] {
     const { config, image } = this.node;
-    return image && backupAgeMs(config, image, comparableTimeMs(this.clock));
+    return image === null ? [] : backupPlaces(config, image, comparableTimeMs(this.clock));
+  }
+
+  /** Returns the age of the last complete backup in the place where that is highest, in ms; null if none is known. */
+  backupAgeMs(): number | null {
+    return this.backupPlaces().reduce((oldest: number | null, { ageMs }) => Math.max(oldest ?? 0, ageMs), null);
   }
 
   /** Returns a notice for the metrics. `status` asks for the incidents themselves. */
