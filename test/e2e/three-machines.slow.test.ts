@@ -60,6 +60,27 @@ test("a third restart within an hour alerts, although every scrape succeeds", {
   outputOf("promtool", "test", "rules", path);
 });
 
+test("a broker alerts until some standby follows it", { skip: unlessInstalled("promtool") }, () => {
+  const input_series = [
+    ["a", 1, "1x40"],
+    ["a", 2, "0x40"],
+    ["b", 1, "_x20 0x20"],
+    ["b", 2, "_x20 1x20"],
+  ].map(([instance, broker, values]) => ({
+    series: `holdfast_standby_follows_broker{job="holdfast-standby",instance="${instance}",broker="${broker}"}`,
+    values,
+  }));
+  const expr = 'count by (broker) (ALERTS{alertstate="firing",alertname="StandbyLacksBroker"})';
+  const promql_expr_test = [
+    { expr, eval_time: "15m", exp_samples: [{ labels: '{broker="2"}', value: 1 }] },
+    { expr, eval_time: "35m", exp_samples: [] },
+  ];
+  const tests = [{ interval: "1m", input_series, promql_expr_test }];
+  const path = join(scratch, "standby.yml");
+  writeFileSync(path, JSON.stringify({ rule_files: [join(root, "deploy", "alerts.yml")], tests }));
+  outputOf("promtool", "test", "rules", path);
+});
+
 test("the loss of one node wakes nobody, but the loss of all does", { skip: unlessInstalled("promtool") }, () => {
   const input_series = [
     ['up{job="holdfast",instance="a"}', "0x40"],

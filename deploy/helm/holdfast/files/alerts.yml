@@ -277,6 +277,20 @@ groups:
         annotations:
           summary: "The standby {{ $labels.instance }} is down or behind."
           runbook: docs/guide/runbook.md#standbybehind
+      - alert: StandbyLacksBroker
+        expr: max by (job, broker) (holdfast_standby_follows_broker) == 0
+        for: 10m
+        labels: { severity: critical, wake: "no" }
+        annotations:
+          summary: "No standby follows broker {{ $labels.broker }}."
+          runbook: docs/guide/runbook.md#standbylacksbroker
+      - alert: StandbyUnprotected
+        expr: holdfast_standby_protection_losses > 0
+        for: 2m
+        labels: { severity: critical, wake: "no" }
+        annotations:
+          summary: "The standby {{ $labels.instance }} has less protection than the main site."
+          runbook: docs/guide/runbook.md#standbyunprotected
       - alert: StoreFailing
         expr: holdfast_health{job="holdfast", cause="store-failing"} > 0
         for: 2m
