@@ -48,8 +48,9 @@ export class RoundsScene {
     this.source = new Cutter(admin, 10_000);
   }
 
-  static async start(configs?: Record<string, string>, replicas = [1]): Promise<RoundsScene> {
+  static async start(configs?: Record<string, string>, replicas = [1], properties = {}): Promise<RoundsScene> {
     const scene = await Scene.start({
+      ...properties,
       "log.cleaner.backoff.ms": "100",
       "offsets.topic.num.partitions": "1",
       "transaction.state.log.num.partitions": "1",

@@ -4,27 +4,28 @@ import type { NewCluster } from "../../backup/new-cluster.js";
 import { formatShellCommand } from "../../console/command-line.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { isProtected } from "../../core/security/source-protection.js";
-import type { InitialControllers } from "../../runtime/process/initial-voters.js";
 import type { TargetOptions } from "./target.js";
 
+type NodeOptions = Omit<TargetOptions, "config" | "dataDir">;
+
 /** Returns " with " and the options for the other nodes, or "" if they need none. `choice` selects the saved state. */
-export function otherNodesOptions(options: InitialControllers, choice: readonly string[] = []): string {
+export function otherNodesOptions(options: NodeOptions, choice: readonly string[] = []): string {
   const { standalone, initialControllers } = options;
   const words = [...choice];
   if (standalone === true) words.push("--no-initial-controllers");
   else if (typeof initialControllers === "string") words.push("--initial-controllers", initialControllers);
+  if (options.extraBroker === true) words.push("--extra-broker");
   return words.length === 0 ? "" : ` with ${formatShellCommand(words)}`;
 }
 
 /** Returns the sentences on what `otherNodesOptions` cannot print, each after a space. */
-export function otherNodesAdvice(
-  { addScram = [] }: InitialControllers & Pick<TargetOptions, "addScram">,
-  cluster: NewCluster | null,
-): string {
+export function otherNodesAdvice({ addScram = [] }: NodeOptions, cluster: NewCluster | null): string {
   const sentences = [];
   if (addScram.length > 0) sentences.push("Give each the same --add-scram.");
   if (cluster?.controllers.length === 0)
-    sentences.push("The first controllers need --initial-controllers, or one of them --standalone.");
+    sentences.push(
+      "In a dynamic quorum, the first controllers need --initial-controllers, or one of them --standalone.",
+    );
   sentences.push("Format none of them: formatted controllers can start an empty cluster.");
   return sentences.map((sentence) => ` ${sentence}`).join("");
 }

@@ -6,7 +6,8 @@ import { parseProperties } from "../config/properties.js";
 import { STANDARD_AUTHORIZER } from "../config/unsupported.js";
 import { emptyImage, type MetadataImage } from "../metadata/image.js";
 import { describeJvmRestrictions } from "./jvm-restrictions.js";
-import { compareProtection } from "./recorded-protection.js";
+import { compareProtection, compareWithSource, type RecordedProtection } from "./recorded-protection.js";
+import { encodeSourceProtection, parseSourceProtection } from "./source-protection.js";
 
 /** `listeners` has entries of NAME:PROTOCOL:PORT. The one named C is the controller's. */
 function configOf(listeners: string, more = ""): NodeConfig {
@@ -107,4 +108,23 @@ test("options of the JVM that restrict TLS are a loss, but only for a node with 
     ],
   );
   assert.deepEqual(describeJvmRestrictions(configOf("A:SASL_PLAINTEXT:1"), environment), []);
+});
+
+test("a restored node is compared with its source's listeners, or told that the backup cannot show them", () => {
+  const stored = (listeners: string, nodeId: number) =>
+    parseSourceProtection(encodeSourceProtection(imageOf(listeners, { nodeId }), true)) ?? assert.fail();
+  for (const nodeId of [1, 2]) {
+    const losses = (now: string): string =>
+      compareWithSource(configOf(now), stored("A:SASL_SSL:1 C:SSL:9", nodeId)).losses.join();
+    assert.equal(losses("A:SASL_SSL:2 C:SSL:9"), "");
+    assert.match(losses("A:SASL_PLAINTEXT:2 C:SSL:9"), /A \(SASL_SSL, port 1\) would become/);
+    assert.match(losses("A:SASL_SSL:2"), /C \(SSL, port 9\) would become/);
+  }
+  const doubts = (now: string, source: RecordedProtection): string =>
+    compareWithSource(configOf(now), source).doubts.join();
+  assert.equal(doubts("A:PLAINTEXT:1", imageOf("A:PLAINTEXT:1")), "");
+  assert.match(doubts("A:SASL_SSL:1", imageOf("A:SASL_SSL:1")), /no authorizer.class.name. If the source had one/);
+  assert.match(doubts("A:SSL:1", imageOf("A:SSL:1")), /admits clients without a certificate/);
+  assert.match(doubts("A:PLAINTEXT:1", emptyImage()), /does not record the listeners, and A \(PLAINTEXT/);
+  for (const damaged of ["", "{}", '{"brokers":[1]}']) assert.equal(parseSourceProtection(damaged), null);
 });
