@@ -9,7 +9,7 @@ import { nodeConfigFrom } from "../../src/core/config/node-config-from.js";
 import { parseProperties } from "../../src/core/config/properties.js";
 import { STANDARD_AUTHORIZER } from "../../src/core/config/unsupported.js";
 import { Apis } from "../../src/core/protocol/apis.js";
-import type { InitialVoters } from "../../src/core/server/format.js";
+import { formatNode, type InitialVoters } from "../../src/core/server/format.js";
 import { Failure } from "../../src/runtime/failure.js";
 import { RoundsScene } from "./backup-rounds-scene.js";
 import { StandbyMachine } from "./standby-machine.js";
@@ -118,6 +118,16 @@ test("a broker without a standby is named before the backup ends, and is promote
   await late.promote();
   assert.deepEqual((late.machine.contents()["invoices-0"] as { range: number[] }).range, [0, 2]);
   await assert.rejects(twin.promote(), { message: /so has another node 2/, advice: /^If the new cluster is running/ });
+});
+
+test("a repeated promotion succeeds, but a node that was only formatted does not pass for a promoted one", async () => {
+  const rounds = await stoppedBackup();
+  const [first, { site }] = [await (await Node.of(rounds, 1)).reach(1), await Node.of(rounds, 2)];
+  const { restoredClusterId: clusterId } = await first.promote();
+  assert.equal((await first.promote()).restoredClusterId, clusterId);
+  const places = { nodeId: 2, directories: site.layout.logDirs, metadataDirectory: site.layout.metadataLogDir };
+  formatNode({ ...places, clusterId, release: "1.0.0", timestamp: 0, ignoreFormatted: false }, site.ports);
+  await assert.rejects(promoteStandby(site, first.service, { initialVoters: null }), /was formatted .* not promoted/);
 });
 
 test("a mark of an earlier release promotes its standbys, but no node that may have lost its disk", async () => {

@@ -1,5 +1,8 @@
+import { isFromBackup } from "../../core/metadata/controller/activation.js";
 import { DiskError, type DiskLock } from "../../core/ports/index.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
+import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import { readBootstrap } from "../../core/server/bootstrap-file.js";
 import type { InitialVoters } from "../../core/server/format.js";
 import { makeDurableDirectory } from "../../core/storage/directories/durable-directory.js";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
@@ -43,6 +46,7 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
       (path) => disk.exists(path) && readMetaProperties(disk, path)?.clusterId === mark.restoredClusterId,
     )
   ) {
+    requireNotFormatted(site);
     for (const directory of directories) await removeTree(disk, stagingOf(directory));
     return mark;
   }
@@ -95,6 +99,22 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
   } finally {
     for (const lock of locks) lock.release();
   }
+}
+
+/** Throws a `Failure` if the node has the new cluster's id from `format`, and so lacks its metadata. */
+function requireNotFormatted({ layout, ports }: Site): void {
+  try {
+    const records = readBootstrap(layout.metadataLogDir, ports);
+    if (records === null || isFromBackup(records)) return;
+  } catch (error) {
+    // The node reports a damaged file if it still needs it.
+    if (error instanceof ProtocolError) return;
+    throw error;
+  }
+  throw new Failure(
+    `Node ${layout.nodeId} was formatted with the new cluster's id, and not promoted.`,
+    "If it has never been started, empty its directories and promote it. Otherwise it copies from the other nodes.",
+  );
 }
 
 function requireEmpty({ layout, ports: { disk } }: Site): void {
