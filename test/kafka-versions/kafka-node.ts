@@ -36,9 +36,17 @@ export function kafkaSkipReason(): string | false {
 /** One broker of Apache Kafka on the loopback address. Release 2.8 runs with ZooKeeper. */
 export class KafkaNode {
   private readonly processes: ChildProcess[] = [];
+  private readonly properties: Readonly<Record<string, string>>;
   private directory = "";
   private classPath = "";
+  private readonly clusterId = newUuid();
+  private voters = "";
   private connected: CommandTarget | null = null;
+
+  /** `properties` replace the usual ones of nodes with KRaft. */
+  constructor(properties: Readonly<Record<string, string>> = {}) {
+    this.properties = properties;
+  }
 
   get target(): CommandTarget {
     if (this.connected === null) throw new Error("Apache Kafka has not started");
@@ -68,18 +76,17 @@ export class KafkaNode {
       await writeFile(file, formatProperties({ ...common, ...own, ...zooKeeper }));
     } else {
       const own = targetProperties(hasAuthorizer ? "org.apache.kafka.metadata.authorizer.StandardAuthorizer" : null);
+      this.voters = `1@${controller}`;
       const quorum = {
         "node.id": "1",
         "process.roles": "broker,controller",
-        "controller.quorum.voters": `1@${controller}`,
+        "controller.quorum.voters": this.voters,
         "controller.listener.names": "CONTROLLER",
         listeners: `${common.listeners},CONTROLLER://${controller}`,
         "advertised.listeners": common.listeners,
       };
-      await writeFile(file, formatProperties({ ...common, ...own, ...quorum }));
-      const format = ["kafka.tools.StorageTool", "format", "-t", newUuid(), "-c", file];
-      const { code, output } = await runProgram("java", this.javaArguments(format));
-      if (code !== 0) throw new Error(`Apache Kafka ${release} could not format its directory: ${output}`);
+      await writeFile(file, formatProperties({ ...common, ...own, ...quorum, ...this.properties }));
+      await this.format(file);
     }
     this.startJava("kafka.Kafka", file);
     try {
@@ -90,10 +97,35 @@ export class KafkaNode {
     }
   }
 
+  /** Starts broker 2 next to a node with KRaft and without an authorizer. Returns its process. */
+  async addBroker(): Promise<ChildProcess> {
+    const file = join(this.directory, "second.properties");
+    const properties = {
+      ...targetProperties(null),
+      "node.id": "2",
+      "process.roles": "broker",
+      "controller.quorum.voters": this.voters,
+      "controller.listener.names": "CONTROLLER",
+      listeners: `CLIENTS://127.0.0.1:${(await freePorts(1)).brokers[0]}`,
+      "log.dirs": join(this.directory, "second"),
+      "log.cleaner.dedupe.buffer.size": "2097152",
+    };
+    await writeFile(file, formatProperties({ ...properties, ...this.properties }));
+    await this.format(file);
+    this.startJava("kafka.Kafka", file);
+    return this.processes[this.processes.length - 1];
+  }
+
   async stop(): Promise<void> {
     this.connected?.close();
     for (const child of this.processes.splice(0).reverse()) if (child.kill("SIGKILL")) await once(child, "exit");
     if (this.directory !== "") await rm(this.directory, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  private async format(file: string): Promise<void> {
+    const format = ["kafka.tools.StorageTool", "format", "-t", this.clusterId, "-c", file];
+    const { code, output } = await runProgram("java", this.javaArguments(format));
+    if (code !== 0) throw new Error(`Apache Kafka could not format its directory: ${output}`);
   }
 
   private async startZooKeeper(port: number): Promise<void> {
