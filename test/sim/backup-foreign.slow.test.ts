@@ -8,9 +8,11 @@ import { commitOffsets, deleteGroup } from "../../src/admin/groups/groups.js";
 import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
 import { Backup } from "../../src/backup/backup.js";
 import { createBackup } from "../../src/backup/create.js";
+import { RoundWriter } from "../../src/backup/rounds/round-writer.js";
 import { ConfigResource } from "../../src/core/metadata/image.js";
 import { type Api, Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
+import type { FetchRequest } from "../../src/core/protocol/messages/01-fetch.js";
 import { NoResponseFailure } from "../../src/runtime/failure.js";
 import { COMPACTED, RoundsScene } from "./backup-rounds-scene.js";
 import { Scene } from "./backup-scene.js";
@@ -243,3 +245,42 @@ test("an unusual config of another Kafka neither blocks a backup nor changes wit
     assert.equal(await rounds.restored(), "a=1 b=2 c=1 d=1");
   }
 });
+
+for (const kind of ["base", "round"]) {
+  test(`with a delete.retention.ms of 0, a ${kind} is read until no cleaning has come between`, async (context) => {
+    const rounds = await RoundsScene.start({ ...COMPACTED, "delete.retention.ms": "0" });
+    const { admin, scene, store } = rounds;
+    const source = new KafkaSource(admin, [1]);
+    const makeBase = () => rounds.do(() => createBackup(admin, store, { source, isBase: true }));
+    let copy: () => Promise<string | null | undefined> = async () => (await makeBase()).manifest.flaw;
+    if (kind === "round") {
+      const created = await makeBase();
+      const persist = <R>(operation: () => Promise<R>): Promise<R> => operation();
+      const writerContext = { admin, source, intervalMs: 1000, persist, warn: assert.fail };
+      const writer = await RoundWriter.resume(writerContext, await rounds.timeline());
+      await rounds.do(() => writer.adopt({ ...created, fromRound: 1 }));
+      copy = async () => (await rounds.do(() => writer.write(false)))?.flaw;
+    }
+    await rounds.write("a=1 b=1 b=2 c=1 d=1");
+    await rounds.compact();
+    // During the first read, a record that it has is erased, and its tombstone goes too.
+    let reads = 0;
+    await rounds.write("e=1");
+    tamper(context, Apis.Fetch, async (_, request) => {
+      const [{ topic, partitions }] = (request.topics as FetchRequest["topics"]).slice(-1);
+      if (topic !== "t" || partitions[0].fetchOffset !== 0 || ++reads !== 1) return {};
+      for (const [key, value] of [
+        ["a", null],
+        ["f", "1"],
+        ["g", "1"],
+        ["h", "1"],
+      ] as const) {
+        await scene.write(admin, "t", key, value);
+        await admin.runtime.pause(8000);
+      }
+      return {};
+    });
+    assert.equal((await copy()) ?? null, null);
+    assert.equal(await rounds.restored(), "b=2 c=1 d=1 e=1 f=1 g=1 h=1");
+  });
+}

@@ -64,6 +64,20 @@ export function mayLackTombstones(origin: Origin | null, log: CutLog, now: Insta
   return log.cleanedOffset !== origin.log.cleanedOffset && elapsedMs >= log.deleteRetentionMs / 2;
 }
 
+/**
+ * Returns whether another Kafka's log is read from the same replica and start as at `origin`. Gaps only grow there. So
+ * if a second whole read finds no more than the first, it is the log as it was between them, and lacks no tombstone.
+ */
+export function isRereading(origin: Origin | null, log: CutLog): boolean {
+  if (origin === null || log.isForeign !== true) return false;
+  const { leader, leaderEpoch, logStartOffset } = origin.log;
+  return leader === log.leader && leaderEpoch === log.leaderEpoch && logStartOffset === log.logStartOffset;
+}
+
+function gapCount(chunks: readonly Chunk[]): number {
+  return chunks.reduce((sum, { gaps = 0 }) => sum + gaps, 0);
+}
+
 /** Returns a text that changes whenever compaction may have changed a log; undefined if it has never run. */
 function compactionOf({ cleanedOffset, cleanBelow, forgottenBelow }: CutLog): string | undefined {
   const offsets = [cleanedOffset, cleanBelow, forgottenBelow];
@@ -113,11 +127,14 @@ export class LogCopy {
     }
     try {
       this.localStart = await this.context.reader.localStartOf(log);
+      const { start } = this;
       this.moveStart(log);
+      const earlierGaps = isRereading(this.origin, log) && this.start === start ? gapCount(this.chunks) : null;
       await this.dropOutdated(log);
       if (this.chunks.length === 0)
         [this.origin, this.compaction] = [{ log, at: instantOf(this.context.admin) }, compactionOf(log)];
       await this.copy(log, buffer);
+      if (this.chunks.at(-1)?.end === log.highWatermark && gapCount(this.chunks) === earlierGaps) this.hasGaps = false;
       // A removed record may have been replaced by one beyond this cut, but not beyond the next.
       return this.hasGaps ? `${nameOf(log)} was compacted while it was copied.` : null;
     } catch (error) {

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { compareLastBatch, hasDeleteHorizon } from "../../admin/backup/batches.js";
 import type { CutLog } from "../../admin/backup/cut.js";
-import { type Instant, mayLackTombstones, type Origin } from "../../admin/backup/log-copy.js";
+import { type Instant, isRereading, mayLackTombstones, type Origin } from "../../admin/backup/log-copy.js";
 import { type Chunk, type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.js";
 import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
 import type { Parts, Placement } from "./parts.js";
@@ -38,6 +38,9 @@ export class LogTail {
   private gap: { readonly offset: number; readonly log: CutLog } | null = null;
   /** Null unless this round has read the whole log. */
   private origin: Origin | null = null;
+  /** Number of offsets without a record since `origin`, and the same for the read before; null if that does not count. */
+  private gaps = 0;
+  private earlierGaps: number | null = null;
   private mustCompare = false;
   private isAtCut = false;
 
@@ -60,6 +63,7 @@ export class LogTail {
 
   /** Prepares to read up to a cut. `isDoubted` compares the log with the copy even if it seems unchanged. */
   aim(log: CutLog, now: Instant, isDoubted: boolean): void {
+    this.earlierGaps = isRereading(this.origin, log) ? this.gaps : null;
     if (this.mayLackTombstones(log, now)) this.restart(log, []);
     [this.gap, this.problem] = [null, null];
     if (log.highWatermark < this.entry.end) this.fallBack(log);
@@ -72,7 +76,7 @@ export class LogTail {
     // Comparing before each read also notices a cluster that has gone back in time within a leader epoch.
     const mayDiffer = isDoubted || entry.leaderEpoch !== log.leaderEpoch || this.hasRegained(log);
     this.mustCompare = entry.end > entry.start && (!this.isAtCut || mayDiffer);
-    if (entry.end === entry.start) [this.origin, entry.leaderEpoch] = [{ log, at: now }, log.leaderEpoch];
+    if (entry.end === entry.start) [this.origin, this.gaps, entry.leaderEpoch] = [{ log, at: now }, 0, log.leaderEpoch];
   }
 
   /** Takes the whole of a generated log, unless it is unchanged. */
@@ -101,6 +105,8 @@ export class LogTail {
       if (this.gap !== null || hasDeleteHorizon(batch)) entry.cleanedIn = this.round;
       this.isAtCut = next >= log.highWatermark;
       if (isBeyond) break;
+      this.gaps += next - Math.min(first, entry.end) - recordCount(batch, 0);
+      if (this.isAtCut && this.origin?.log === log && this.gaps === this.earlierGaps) this.gap = null;
       this.addPiece(parts.add(batch));
       [entry.end, entry.lastEpoch, entry.lastCrc] = [next, partitionLeaderEpoch(batch, 0), crc(batch, 0)];
     }
