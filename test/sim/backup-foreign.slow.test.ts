@@ -201,10 +201,10 @@ test("ACLs that are not listed make a cut incomplete, and those of unknown kinds
   assert.deepEqual(notes, ["Holdfast lacks the kinds of these ACLs, so they do not carry over: User:shop on prices."]);
 });
 
-const FOR_EVER = "31536000000000";
+const FOR_EVER = "9223372036854775807";
 /** What another Kafka reports as its default (null for nothing), what the new topic gets, and the note. */
 const UNUSUAL: [name: string, reported: string | null, carried: Record<string, string | undefined>, note: RegExp][] = [
-  ["delete.retention.ms", "-1", { "delete.retention.ms": FOR_EVER }, /delete.retention.ms=-1 becomes 3153/],
+  ["delete.retention.ms", "-1", { "delete.retention.ms": FOR_EVER }, /delete.retention.ms=-1 becomes 9223/],
   ["delete.retention.ms", "18446744073709551615", { "delete.retention.ms": FOR_EVER }, /=18446744073709551615 becomes/],
   ["delete.retention.ms", null, { "delete.retention.ms": undefined }, /no usable delete.retention.ms.*: t\./],
   ["delete.retention.ms", "never", { "delete.retention.ms": undefined }, /do not carry over: delete.retention.ms/],

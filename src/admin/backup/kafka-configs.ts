@@ -7,13 +7,11 @@ import { SOURCES } from "../configs.js";
 const PINNED = ["cleanup.policy", "retention.ms", "retention.bytes"];
 /** The configs that refer to the old brokers or their remote store. */
 const OF_OLD_BROKERS = /^(remote\.|local\.retention\.)|\.throttled\.replicas$/;
-/** A thousand years, in ms. A cleaner adds this to the time, so the largest number would overflow. */
-const FOR_EVER_MS = "31536000000000";
 /** Our values for the configs in which another Kafka means "no limit" by a negative number. */
 const UNLIMITED: Readonly<Record<string, string>> = {
   "retention.ms": "-1",
   "retention.bytes": "-1",
-  "delete.retention.ms": FOR_EVER_MS,
+  "delete.retention.ms": LONG_MAX,
   "max.compaction.lag.ms": LONG_MAX,
 };
 
