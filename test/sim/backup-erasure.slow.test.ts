@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { encodeManifest } from "../../src/admin/backup/manifest.js";
 import { alterConfigs, parseResource } from "../../src/admin/configs.js";
 import { manifestName } from "../../src/backup/repository.js";
+import { parseRound, roundName, seal } from "../../src/backup/rounds/round.js";
 import { COMPACTED, RoundsScene } from "./backup-rounds-scene.js";
 
 /** Larger than a chunk that is copied again anyway. */
@@ -87,3 +88,17 @@ for (const [deleted, hasBase] of [
     assert.equal(await rounds.restored(), "a=1 b=2 c=3 d=4");
   });
 }
+
+test("a rollback between two rounds is noticed although the log has the same end and leader epoch again", async () => {
+  const rounds = await RoundsScene.start();
+  await rounds.base();
+  await rounds.write("a=1");
+  const round = await rounds.round();
+  // The round describes what an earlier run of the leader had at that offset.
+  const logs = round.logs.map((log) => (log.topic === "t" ? { ...log, leaderRun: "earlier", lastCrc: 1 } : log));
+  const { body } = parseRound(rounds.store.objects.get(roundName(round.number)) as Uint8Array) ?? assert.fail();
+  rounds.store.objects.set(roundName(round.number), seal({ ...round, logs }, body));
+  const writer = await rounds.resume();
+  Object.assign(Reflect.get(writer, "reader"), { isInDoubt: false });
+  assert.match((await rounds.round()).chain.hold?.what ?? "", /the last records of t-0/);
+});

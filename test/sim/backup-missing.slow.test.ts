@@ -161,3 +161,33 @@ test("with its checks, run takes at most 2.5 requests for each round", async (co
   assert.ok(spies[3].mock.callCount() > 0 && requests <= 2.5 * (written.length - before), String(requests));
   await stop();
 });
+
+test("the loss of the last rounds is named after their writer has stopped, and takes back its report", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, scene } = rounds;
+  const { written, stop } = await rounds.run();
+  await rounds.write("a=1");
+  await scene.simulated.pass(70_000);
+  await stop();
+  for (const { number } of written.slice(1)) store.objects.delete(roundName(number));
+  const advice = `The last good moment before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
+  assert.deepEqual(await verify(rounds), [`${roundName(2)} is missing. ${advice}`]);
+  await assert.rejects(rounds.restored(), { advice });
+  const ages: number[] = [];
+  store.interject(async () => {
+    await rounds.admin.runtime.pause(500);
+    ages.push((await clusterStatus(rounds.admin)).backupAgeMs ?? 0);
+  });
+  await (await rounds.run()).stop();
+  assert.ok(ages[0] > 70_000, String(ages));
+  assert.equal(await rounds.restored(), "a=1");
+});
+
+test("a summary that a delayed writer has replaced with an earlier one hides no moment", async () => {
+  const rounds = await RoundsScene.start();
+  const first = await rounds.base();
+  const { takenAt: at } = await rounds.write("a=1").then(() => rounds.round());
+  await rounds.base(() => rounds.write("b=2"));
+  rounds.store.objects.set(chainName(1), seal(first.chain));
+  assert.equal(await rounds.restored({ at }), "a=1");
+});

@@ -89,7 +89,7 @@ test("run outlasts outages of the store and the cluster, writes once a minute wh
   }));
   await simulated.pass(20_000);
   let writes = 0;
-  store.beforePut = () => void writes++;
+  store.beforePut = (name) => void (name.startsWith("rounds/") && writes++);
   await simulated.pass(125_000);
   assert.equal(writes, 2);
   assert.ok(((await simulated.admin(clusterStatus)).backupAgeMs ?? DAY_MS) < 130_000);

@@ -30,11 +30,24 @@ type LeaderState = BrokerState["partitions"][number];
 export interface CutLog extends LeaderState {
   readonly topic: string;
   readonly leader: number;
+  /** The leader's incarnation id, if it is known. A cluster that was rolled back uses its leader epochs again. */
+  readonly leaderRun?: string | undefined;
   readonly isTiered: boolean;
   /** Present if the log is another Kafka's, which may not know its topic by id. */
   readonly isForeign?: true;
   /** The whole log, if the source has generated it and no broker has it. */
   readonly batches?: Uint8Array;
+}
+
+export type Leadership = Pick<CutLog, "leaderEpoch" | "leaderRun">;
+
+export function leadershipOf({ leaderEpoch, leaderRun }: Leadership): Leadership {
+  return { leaderEpoch, ...(leaderRun !== undefined && { leaderRun }) };
+}
+
+/** Returns whether a log can only have grown, or been compacted, from one look to the other. */
+export function isSameLeader(a: Leadership | null | undefined, b: Leadership): boolean {
+  return a?.leaderEpoch === b.leaderEpoch && a.leaderRun === b.leaderRun;
 }
 
 /**
@@ -216,8 +229,9 @@ function logsIn(image: MetadataImage, survey: Survey): Pick<Cut, "logs" | "offli
     for (const { index: partition, leader, leaderEpoch } of partitions) {
       const key = `${keyOf({ topicId, partition })}:${leaderEpoch}`;
       const report = reports.get(key);
+      const leaderRun = image.cluster.brokers.get(leader)?.incarnationId;
       if (report === undefined || !first.has(key) || !after.has(key)) offline.push({ topic, topicId, partition });
-      else logs.push({ ...report, ...empty, topic, leader, isTiered });
+      else logs.push({ ...report, ...empty, topic, leader, leaderRun, isTiered });
     }
   }
   return { logs, offline };

@@ -4,7 +4,7 @@ import { hasOvertaken } from "../../core/storage/compaction/tombstone-rules.js";
 import { loadDigest } from "../../runtime/codecs/digest.js";
 import type { Admin } from "../admin.js";
 import { type Comparison, checkedBatches, compareLastBatch, hasDeleteHorizon } from "./batches.js";
-import type { CutLog } from "./cut.js";
+import { type CutLog, isSameLeader, type Leadership } from "./cut.js";
 import { type LogReader, OutdatedCut, RemoteUnreadable } from "./log-reader.js";
 import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.js";
 
@@ -58,7 +58,7 @@ export interface Origin {
  * releases do not report what they have removed, but wait `delete.retention.ms` after the cleaning that removed the record.
  */
 export function mayLackTombstones(origin: Origin | null, log: CutLog, now: Instant): boolean {
-  if (origin?.log.leaderEpoch !== log.leaderEpoch || origin.log.refills !== log.refills) return true;
+  if (origin === null || !isSameLeader(origin.log, log) || origin.log.refills !== log.refills) return true;
   if (hasOvertaken(log, origin.log.cleanBelow)) return true;
   const elapsedMs = Math.max(now.wallMs - origin.at.wallMs, now.monotonicMs - origin.at.monotonicMs);
   return log.cleanedOffset !== origin.log.cleanedOffset && elapsedMs >= log.deleteRetentionMs / 2;
@@ -103,8 +103,8 @@ export class LogCopy {
   private localStart = 0;
   /** Null if an earlier backup has read the first chunk. */
   private origin: Origin | null = null;
-  /** Leader epoch in which the chunks are known to match the log; −1 before the first cut. */
-  private matchedEpoch = -1;
+  /** The leader whose log the chunks are known to match; null before the first cut. */
+  private matched: Leadership | null = null;
   /** Whether compaction had removed any of the records that the last pass read. */
   private hasGaps = false;
 
@@ -163,7 +163,7 @@ export class LogCopy {
     if (start < this.start) {
       const { reusable = [], compaction } = this.earlier.find((each) => each.start <= start) ?? {};
       [this.chunks, this.compaction] = [[...reusable], compaction];
-      [this.origin, this.matchedEpoch, this.hasGaps] = [null, -1, false];
+      [this.origin, this.matched, this.hasGaps] = [null, null, false];
     }
     this.start = start;
     this.missing = reason !== null && from < start ? { topic, partition, from, to: start, reason } : null;
@@ -174,16 +174,16 @@ export class LogCopy {
     this.hasGaps = false;
     this.chunks = this.chunks.filter(({ end }) => end > this.start && end <= log.highWatermark);
     await this.dropDeleted(log);
-    if (this.matchedEpoch === log.leaderEpoch) return;
+    if (isSameLeader(this.matched, log)) return;
     await this.findContradictions(log);
-    if (this.matchedEpoch < 0) {
+    if (this.matched === null) {
       if (this.isCompactedDifferently(log)) this.chunks = [];
       this.dropSmallChunks(log);
     }
     // After an unclean election, the same offsets can hold other records.
     while (this.chunks.length > 0 && (await this.compare(this.chunks[this.chunks.length - 1], log)) !== "same")
       this.chunks.pop();
-    this.matchedEpoch = log.leaderEpoch;
+    this.matched = log;
   }
 
   /** Returns whether the reused chunks may have records that the leader has compacted away, or the reverse. */

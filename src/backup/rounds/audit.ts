@@ -13,6 +13,8 @@ import { Timeline } from "./timeline.js";
 const PAUSE_MS = { min: 60_000, max: 120_000 } as const;
 /** Number of rounds over which each request of a check is spread, within these limits. */
 const ROUNDS_PER_REQUEST = 2.5;
+/** The stamp and the summary. */
+const OTHER_REQUESTS = 2;
 /** Number of earlier chains that are checked after each base. */
 const EARLIER_CHAINS = 8;
 const MAX_NAMED = 3;
@@ -75,12 +77,28 @@ export class Audit {
     );
   }
 
+  async reportWhatIsLeft(): Promise<void> {
+    const { live } = await Timeline.read(this.rounds.repository);
+    await this.context.report(await lastPresentMoment(this.rounds, live));
+  }
+
+  /** Records how far a chain has got. Otherwise nothing would show that its last rounds are missing. */
+  async storeSummary(chain: Chain): Promise<void> {
+    try {
+      await this.rounds.repository.store.put(chainName(chain.base), seal(chain));
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      this.context.service.warn("summary", error);
+    }
+  }
+
   /** Checks the next few of the earlier chains, and stores the summaries again that are missing. */
   async checkEarlier(): Promise<void> {
     const { service } = this.context;
     const { repository } = this.rounds;
     const { live, recovered } = await Timeline.read(repository);
-    for (const chain of recovered) {
+    // The writer stores the newest summary with each check.
+    for (const chain of recovered.filter((each) => each !== live.at(-1))) {
       await repository.store.put(chainName(chain.base), seal(chain));
       service.say(`${chainName(chain.base)} was missing, and has been stored again.`);
     }
@@ -108,7 +126,7 @@ export class Audit {
     await this.restoreStamp();
     const presence = new Presence(this.rounds, this.readParts);
     const missing = await presence.missingInChain(chain);
-    const spreadMs = (presence.requests + 1) * ROUNDS_PER_REQUEST * intervalMs;
+    const spreadMs = (presence.requests + OTHER_REQUESTS) * ROUNDS_PER_REQUEST * intervalMs;
     this.dueMs = Math.max(this.dueMs, startMs + Math.min(spreadMs, PAUSE_MS.max));
     return distinct(missing);
   }
@@ -118,11 +136,6 @@ export class Audit {
     if ((await repository.store.get(STAMP)) !== null) return;
     await repository.store.putNew(STAMP, Buffer.from(`${stampOf(repository.clusterId, await repository.ids())}\n`));
     this.context.service.say(`${STAMP} was missing, and has been stored again.`);
-  }
-
-  private async reportWhatIsLeft(): Promise<void> {
-    const { live } = await Timeline.read(this.rounds.repository);
-    await this.context.report(await lastPresentMoment(this.rounds, live));
   }
 }
 

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { compareLastBatch, hasDeleteHorizon } from "../../admin/backup/batches.js";
-import type { CutLog } from "../../admin/backup/cut.js";
+import { type CutLog, isSameLeader, leadershipOf } from "../../admin/backup/cut.js";
 import { type Instant, isRereading, mayLackTombstones, type Origin } from "../../admin/backup/log-copy.js";
 import { type Chunk, type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.js";
 import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
@@ -74,9 +74,11 @@ export class LogTail {
     entry.start = Math.max(entry.start, log.logStartOffset);
     this.isAtCut = entry.end >= log.highWatermark;
     // Comparing before each read also notices a cluster that has gone back in time within a leader epoch.
-    const mayDiffer = isDoubted || entry.leaderEpoch !== log.leaderEpoch || this.hasRegained(log);
+    const mayDiffer = isDoubted || this.hasNewLeader(log) || this.hasRegained(log);
     this.mustCompare = entry.end > entry.start && (!this.isAtCut || mayDiffer);
-    if (entry.end === entry.start) [this.origin, this.gaps, entry.leaderEpoch] = [{ log, at: now }, 0, log.leaderEpoch];
+    if (entry.end > entry.start) return;
+    [this.origin, this.gaps] = [{ log, at: now }, 0];
+    Object.assign(entry, leadershipOf(log));
   }
 
   /** Takes the whole of a generated log, unless it is unchanged. */
@@ -131,9 +133,12 @@ export class LogTail {
     const { entry } = this;
     const verdict = compareLastBatch(entry, batch);
     if (verdict === "replaced") this.fallBack(log);
-    else if (verdict === "compacted" && entry.leaderEpoch !== log.leaderEpoch) this.restart(log, []);
+    else if (verdict === "compacted" && this.hasNewLeader(log)) this.restart(log, []);
     else if (this.hasRegained(log)) this.restart(log, this.baseChunks(log));
-    else [this.mustCompare, entry.leaderEpoch] = [false, log.leaderEpoch];
+    else {
+      this.mustCompare = false;
+      Object.assign(entry, leadershipOf(log));
+    }
     return !this.mustCompare;
   }
 
@@ -141,9 +146,13 @@ export class LogTail {
     const { gap, origin } = this;
     if (gap === null) return false;
     if (origin !== null) return mayLackTombstones(origin, log, now);
-    const isSameLog = gap.log.leaderEpoch === log.leaderEpoch && gap.log.refills === log.refills;
+    const isSameLog = isSameLeader(gap.log, log) && gap.log.refills === log.refills;
     // A broker that has a gap but no clean offset does not report what it has forgotten.
     return !isSameLog || log.cleanBelow === 0 || log.forgottenBelow > gap.offset;
+  }
+
+  private hasNewLeader(log: CutLog): boolean {
+    return !isSameLeader(this.entry, log);
   }
 
   /** Returns whether the cluster has records before the copy's start again, as after a rollback. */

@@ -1,5 +1,5 @@
 import { compareLastBatch } from "../../admin/backup/batches.js";
-import type { Cut, CutLog } from "../../admin/backup/cut.js";
+import { type Cut, type CutLog, isSameLeader, leadershipOf } from "../../admin/backup/cut.js";
 import { type LogReader, OutdatedCut } from "../../admin/backup/log-reader.js";
 import { type Chunk, keyOf, type Manifest } from "../../admin/backup/manifest.js";
 import { Failure } from "../../runtime/failure.js";
@@ -43,8 +43,8 @@ export async function rebase(
     const key = keyOf(saved);
     const { start, end, chunks } = saved;
     const entry = entries.get(key);
-    const leaderEpoch = copied.get(key)?.leaderEpoch ?? -1;
-    result.set(key, { ...newEntry(saved, start, chunks, next), leaderEpoch, retentionMs: saved.retention?.ms ?? -1 });
+    const leader = leadershipOf(copied.get(key) ?? { leaderEpoch: -1 });
+    result.set(key, { ...newEntry(saved, start, chunks, next), ...leader, retentionMs: saved.retention?.ms ?? -1 });
     if (entry === undefined || saved.isGenerated) continue;
     const used = older.get(key)?.chunks.slice(0, entry.chunks) ?? [];
     if (!copied.has(key)) {
@@ -55,8 +55,7 @@ export async function rebase(
     }
     const since = entry.end === end ? next : Math.max(entry.since, fresh.fromRound);
     if (entry.end < end || entry.cleanedIn >= fresh.fromRound || since <= lostRound) continue;
-    if (entry.leaderEpoch !== leaderEpoch && !(await hasChunk(reader, leaders.get(key), entry, chunks.at(-1))))
-      continue;
+    if (!isSameLeader(entry, leader) && !(await hasChunk(reader, leaders.get(key), entry, chunks.at(-1)))) continue;
     const cleanedAmong = (all: readonly Chunk[]): string =>
       all.flatMap((each) => ((each.gaps || each.hasHorizon) && each.end > entry.start ? each.sha256 : [])).join();
     const hasSameBytes = entry.cleanedIn === 0 && cleanedAmong(used) === cleanedAmong(chunks);
@@ -81,7 +80,7 @@ async function hasChunk(
   chunk: Chunk | undefined,
 ): Promise<boolean> {
   if (chunk === undefined || chunk.end <= entry.start) return true;
-  if (log?.leaderEpoch !== entry.leaderEpoch) return false;
+  if (log === undefined || !isSameLeader(log, entry)) return false;
   try {
     const [batch] = await reader.fetch(log, chunk.end - 1, 1, false);
     return compareLastBatch(chunk, batch) === "same";

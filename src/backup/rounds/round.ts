@@ -30,6 +30,8 @@ export interface RoundLog extends LogName {
   readonly copy: string;
   /** Leader epoch in which the copy matched the cluster's log; −1 if it has not been compared. */
   readonly leaderEpoch: number;
+  /** That leader's incarnation id. Earlier releases and other Kafkas have none. */
+  readonly leaderRun?: string | undefined;
   /** As in a `Chunk`. */
   readonly lastEpoch: number;
   readonly lastCrc: number;

@@ -107,6 +107,8 @@ class Run {
 
   private async makeFirstBase(): Promise<void> {
     const { service } = this.options;
+    const hasLostRounds = this.writer.base === null && this.writer.next > 1;
+    if (hasLostRounds) await this.start("report", () => this.audit.reportWhatIsLeft());
     while (this.writer.base === null) {
       await service.pause(this.baseDueMs - service.monotonicMs());
       if (service.isStopping) throw new Failure("The backup was stopped before its base was complete.");
@@ -123,7 +125,7 @@ class Run {
       // A base is adopted only after a round that began later, and so has all its offsets.
       const [startMs, isLast, fresh] = [service.monotonicMs(), service.isStopping, this.fresh];
       const round = await writer.write(isLast);
-      if (round !== null) this.onRound(round);
+      if (round !== null) await this.onRound(round, isLast);
       if (this.fatal.length > 0) throw this.fatal[0];
       if (round !== null && isLast) return round;
       if (!this.jobs.has("base") && this.fresh === null) {
@@ -144,12 +146,15 @@ class Run {
     this.fresh = null;
   }
 
-  private onRound(round: Round): void {
+  private async onRound(round: Round, isLast: boolean): Promise<void> {
     const { service, onRound } = this.options;
     onRound?.(round);
     if (round.flaw !== null) service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
     else service.resolve("round", `The moments are complete from ${momentText(round.takenAt)} on.`);
-    if (this.audit.isDue(round) && !this.jobs.has("report")) void this.start("report", () => this.audit.check(round));
+    const isDue = this.audit.isDue(round) && !this.jobs.has("report");
+    // The next base stores this summary too, so the rounds wait for it.
+    if (isDue || isLast) await this.audit.storeSummary(round.chain);
+    if (isDue) void this.start("report", () => this.audit.check(round));
   }
 
   private async report(takenAt: number | null): Promise<void> {

@@ -62,13 +62,18 @@ export class Timeline {
     const unsummarized = ids.filter((id) => !names.includes(chainName(id)));
     for (let at = chains.length - 1; at >= 0; at--) {
       const before = await Timeline.chainBetween(rounds, chains[at - 1], chains[at], unsummarized);
-      if (before !== null) chains.splice(at++, 0, before);
+      if (before === null) continue;
+      if (before.base === chains[at - 1]?.base) chains[at - 1] = before;
+      else chains.splice(at++, 0, before);
     }
     const recovered = chains.filter(({ base }) => unsummarized.includes(base));
     return new Timeline(rounds, head, { chains, damaged, recovered }, ids);
   }
 
-  /** Returns the chain of one of the `candidates` that ends just before `next`; null if there is none. */
+  /**
+   * Returns the chain that ends just before `next`, if `previous` ends earlier; otherwise null. It is one of the
+   * `candidates`, or the whole of `previous`, whose summary a delayed writer has replaced.
+   */
   static async chainBetween(
     rounds: RoundStore,
     previous: Chain | undefined,
@@ -76,6 +81,7 @@ export class Timeline {
     candidates: readonly number[],
   ): Promise<Chain | null> {
     const between = candidates.filter((id) => id > (previous?.base ?? 0) && id < next.base);
+    if (previous !== undefined) between.push(previous.base);
     const [above, last] = [previous?.last ?? 0, (next.spans[0]?.first ?? next.last + 1) - 1];
     // The last rounds may be missing too.
     for (let number = last; between.length > 0 && number > Math.max(above, last - MAX_SKIPPED_ROUNDS); number--) {
@@ -96,7 +102,7 @@ export class Timeline {
    */
   async at(timeMs: number, allowsIncomplete: boolean): Promise<Stored<Round> | null> {
     const { head } = this;
-    if (head.damage !== null && timeMs > (head.round?.takenAt ?? 0)) throw head.damage;
+    if (head.damage !== null && timeMs > (head.round?.takenAt ?? this.spans.at(-1)?.to ?? 0)) throw head.damage;
     const spans = this.candidatesFor(timeMs, allowsIncomplete);
     if (spans.length === 0) this.requireSummaryAfter(undefined);
     const found: (Stored<Round> | null)[] = [];

@@ -1,11 +1,4 @@
-import {
-  BACKUP_INTERVAL,
-  BACKUP_PLACE,
-  BACKUP_TIME,
-  NO_MOMENT,
-  type PlaceReport,
-  parsePlaceReport,
-} from "../../base/backup-time.js";
+import { BACKUP_PLACE, NO_MOMENT, type PlaceReport, parsePlaceReport } from "../../base/backup-time.js";
 import { escapeControls } from "../../base/control-characters.js";
 import { groupBy } from "../../base/group-by.js";
 import type { NodeConfig } from "../../config/node-config.js";
@@ -28,7 +21,8 @@ export interface BackupPlace extends PlaceReport {
 
 export function backupPlaces(config: NodeConfig, image: MetadataImage, nowMs: number): BackupPlace[] {
   const values = new ImageConfigs(config).brokerValues(image);
-  const [timeMs, intervalMs] = [values.number(BACKUP_TIME), values.number(BACKUP_INTERVAL)];
+  const timeMs = values.number("holdfast.backup.time.ms");
+  const intervalMs = values.number("holdfast.backup.interval.ms");
   const reports = [...image.configs.of(ConfigResource.broker, "")].flatMap(([name, text]) => {
     const report = name.startsWith(BACKUP_PLACE) ? parsePlaceReport(text) : null;
     // An operator deletes the interval when no continuous backup is expected any more.
