@@ -112,6 +112,7 @@ async function addBackup(
       writer.repository
         .read(object, "")
         .catch((error: unknown) => (error instanceof Damage ? null : Promise.reject(error))),
+    rewrite: (bytes) => writer.write(bytes),
     write(bytes) {
       copiedBytes += bytes.length;
       options.onProgress?.(bytes.length);

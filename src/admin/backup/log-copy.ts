@@ -24,6 +24,8 @@ export interface CopyContext {
   /** Whether to copy another Kafka's compacted logs again. It does not tell whether it has compacted them since. */
   readonly distrustsForeign: boolean;
   write(bytes: Uint8Array): Promise<StoredObject>;
+  /** Like `write`, for records that the store already had. They do not count as copied. */
+  rewrite(bytes: Uint8Array): Promise<StoredObject>;
   /** Returns a stored object; null if it is damaged or missing. */
   read(object: StoredObject): Promise<Uint8Array | null>;
 }
@@ -209,7 +211,7 @@ export class LogCopy {
       else gaps += Math.max(0, start - baseOffset(batch, 0)) - recordCount(batch, 0);
     }
     const { gaps: _all, ...chunk } = chunks[0];
-    const rest = deleted > 0 && (await context.write(bytes.subarray(deleted)));
+    const rest = deleted > 0 && (await context.rewrite(bytes.subarray(deleted)));
     chunks[0] = { ...chunk, ...rest, start, ...(gaps > 0 && { gaps }) };
   }
 
