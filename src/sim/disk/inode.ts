@@ -13,7 +13,7 @@ let inodeCount = 0;
 export interface SyncRange {
   readonly from: number;
   readonly to: number;
-  readonly size: number;
+  size: number;
 }
 
 /**
@@ -132,6 +132,8 @@ export class Inode {
   }
 
   endSync(range: SyncRange): void {
+    // A sync that began earlier and ends later must not take the file back to its earlier size.
+    for (const earlier of this.syncing.slice(0, this.syncing.indexOf(range))) earlier.size = range.size;
     this.dropSync(range);
     const to = Math.min(range.to, this.live.length);
     if (range.from < to) {

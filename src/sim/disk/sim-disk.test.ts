@@ -158,3 +158,18 @@ test("a slow disk's operations complete by the time at which its slowness ends",
   assert.equal(disk.delayUs(60_000_000, "sync", "/data/f"), 6_000_000);
   assert.ok(disk.delayUs(1000, "sync", "/data/f") <= 12_000);
 });
+
+test("bytes stay durable if an earlier sync of their file ends after their own", () => {
+  const { simulation, disk, process, start, port } = prepare(1);
+  const file = port.open("/data/f", false);
+  disk.behaviour.syncUs = 100_000;
+  file.sync(new Outcome());
+  disk.behaviour.syncUs = 100;
+  file.writeSync(bytes(1000, 3), 8000);
+  file.sync(new Outcome());
+  simulation.runUntil(4_000_000);
+  assert.ok(!disk.requireFile("/data/f").unsynced);
+  simulation.killProcess(process, true);
+  disk.losePower();
+  assert.deepEqual(start().port.readFile("/data/f").subarray(8000), bytes(1000, 3));
+});
