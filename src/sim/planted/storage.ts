@@ -2,6 +2,7 @@ import type { DiskError, Ports } from "../../core/ports/index.js";
 import { LogDirectory } from "../../core/storage/directories/log-directory.js";
 import { readText } from "../../core/storage/directories/meta-properties.js";
 import { Journal } from "../../core/storage/journal/journal.js";
+import { RunningCommits } from "../../core/storage/journal/running-commits.js";
 import type { LoadOptions } from "../../core/storage/loading/load-plan.js";
 import { LogLoader } from "../../core/storage/loading/log-loader.js";
 import { Log } from "../../core/storage/log.js";
@@ -87,6 +88,32 @@ export const JOURNAL_FREED_EARLY: PlantedBug = {
       return function endLap(this: unknown, ...args: never[]): unknown {
         (args[0] as { logs: Map<unknown, number> }).logs.clear();
         return original.apply(this, args);
+      };
+    }),
+};
+
+/** With this bug, a commit is acknowledged when an earlier sync ends, which began before its frame was written. */
+export const COMMIT_OUT_OF_ORDER: PlantedBug = {
+  name: "commit-acknowledged-out-of-order",
+  what: "the end of a sync acknowledges the journal's newest commit instead of its own",
+  invariants: [14, 1, 2],
+  within: 5,
+  focus: again(4000, (atMs) => [fault(atMs + 2000, "power-loss-all")], {
+    ackAfter: "fsync",
+    hasJournalFaults: true,
+    // A log does not count a commit before its own earlier ones.
+    topics: [{ name: "t0", partitions: 8, replicationFactor: 3, minInsync: 2 }],
+    segmentBytes: 1 << 20,
+    batchesPerSecond: 60,
+    producers: 3,
+    inFlight: 5,
+    disk: { readUs: 100, writeUs: 100, syncUs: 10_000 },
+  }),
+  plant: () =>
+    replaceMethod(RunningCommits, "onSynced", (original) => {
+      return function onSynced(this: { running: never[] }): unknown {
+        this.running.unshift(this.running.pop() as never);
+        return original.call(this, this.running[0]);
       };
     }),
 };

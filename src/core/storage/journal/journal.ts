@@ -1,12 +1,14 @@
 import { assert } from "../../base/assert.js";
 import { type Task, TaskRunner, wait } from "../../base/tasks.js";
-import { type DiskCompletion, DiskError, type DiskFile, type Ports, type TurnTask } from "../../ports/index.js";
+import { DiskError, type DiskFile, type Ports, type TurnTask } from "../../ports/index.js";
 import { removeJournal } from "../deletion/files.js";
 import { type DiskReserve, spaceOf } from "../directories/disk-reserve.js";
 import { identityOf } from "../files/identified-write.js";
 import { onDisk } from "../files/on-disk.js";
 import type { StorageConfig } from "../log-config.js";
 import { type BatchEnd, BLOCK_BYTES, FrameBuilder, JOURNAL_FILES, JOURNAL_FOLDER } from "./journal-format.js";
+import { MAX_OVERLAP } from "./overlap-limit.js";
+import { type CommitOwner, type CommitWait, RunningCommits } from "./running-commits.js";
 
 /** The part of `LogContext` that a journal uses. */
 export interface JournalContext {
@@ -32,11 +34,10 @@ export interface JournaledLog {
 type Reliance = readonly [JournaledLog, number];
 
 /** One write to a segment. */
-export interface JournalEntry {
+export interface JournalEntry extends CommitWait {
   readonly log: JournaledLog;
   readonly previous: BatchEnd;
   readonly endOffset: number;
-  onCommitted(): void;
 }
 
 /** Larger writes are synced directly, because writing them twice would cost a typical cloud disk more than a sync. */
@@ -52,7 +53,8 @@ const TRUNCATION_BYTES = 8388608;
 
 /** One pass over a journal file. */
 interface Lap {
-  readonly file: DiskFile;
+  /** The file, opened once for each commit that may run. */
+  readonly descriptors: readonly DiskFile[];
   number: number;
   startedMs: number;
   /** Position of the next frame; 0 if the file is free. */
@@ -64,17 +66,17 @@ interface Lap {
 }
 
 /**
- * Makes small writes to many logs of a directory durable with one sync (decision 65). A commit starts
- * when the previous one ends. The journal writes to one of two files until that is full or old. It
+ * Makes small writes to many logs of a directory durable with one sync (decision 65). Several commits
+ * can run at once. The journal writes to one of two files until that is full or old. It
  * then changes to the other one, and retires the lap by syncing its logs. Whenever the journal cannot
  * take a write, the log syncs its segment instead.
  */
-export class Journal implements TurnTask, DiskCompletion {
-  commits = 0;
+export class Journal implements TurnTask, CommitOwner {
   private readonly context: JournalContext;
   private readonly directory: JournalDirectory;
   private readonly onFailed: (error: DiskError, duringSync: boolean) => void;
   private readonly folder: string;
+  private readonly running: RunningCommits;
   private readonly runner = new TaskRunner(DiskError);
   /** `unread` until the logs are loaded. The folder may exist in every state but `absent`. */
   private state: "unread" | "absent" | "creating" | "open" | "removing" = "unread";
@@ -85,8 +87,7 @@ export class Journal implements TurnTask, DiskCompletion {
   private frame = new FrameBuilder();
   private spareFrame = new FrameBuilder();
   private waiting: JournalEntry[] = [];
-  private committing: JournalEntry[] = [];
-  private isSyncing = false;
+  private isScheduled = false;
   private taskCount = 0;
 
   constructor(context: JournalContext, directory: JournalDirectory, onFailed: Journal["onFailed"]) {
@@ -94,6 +95,11 @@ export class Journal implements TurnTask, DiskCompletion {
     this.directory = directory;
     this.onFailed = onFailed;
     this.folder = `${directory.path}/${JOURNAL_FOLDER}`;
+    this.running = new RunningCommits(context.ports.clock, this);
+  }
+
+  get commits(): number {
+    return this.running.ended;
   }
 
   /** Whether the next start could find entries. */
@@ -102,7 +108,7 @@ export class Journal implements TurnTask, DiskCompletion {
   }
 
   get isIdle(): boolean {
-    return this.taskCount === 0 && this.waiting.length === 0 && this.committing.length === 0;
+    return this.taskCount === 0 && this.waiting.length === 0 && this.running.isEmpty;
   }
 
   /** Removes the previous run's journal once `logs`, which have replayed it, are synced. */
@@ -125,7 +131,7 @@ export class Journal implements TurnTask, DiskCompletion {
     if (this.waiting.length === 0 && this.reserve.isLow) return false;
     this.frame.add(name, entry.previous, chunks, length);
     this.waiting.push(entry);
-    if (this.waiting.length === 1 && this.committing.length === 0) this.context.ports.loop.atTurnEnd(this);
+    this.onCommitProgress();
     return true;
   }
 
@@ -133,56 +139,51 @@ export class Journal implements TurnTask, DiskCompletion {
     return this.context.reserveOf(this.directory.path);
   }
 
-  /** Starts the next commit. */
+  onCommitProgress(): void {
+    if (this.isScheduled || this.waiting.length === 0 || !this.running.hasRoom) return;
+    this.isScheduled = true;
+    this.context.ports.loop.atTurnEnd(this);
+  }
+
+  onCommitFailed(error: DiskError, duringSync: boolean): void {
+    this.onFailed(error, duringSync);
+  }
+
+  /** Starts the next commit, unless the lap is over and waits for its last ones. */
   onTurnEnd(): void {
-    if (this.runner.isStopped || this.committing.length > 0 || this.waiting.length === 0) return;
+    this.isScheduled = false;
+    if (this.runner.isStopped || !this.running.hasRoom || this.waiting.length === 0) return;
+    if (!this.running.isEmpty && this.isLapOver) return;
     this.endLapIfDue();
     if (this.state !== "open") return;
     const [lap] = this.laps;
-    const { ports } = this.context;
-    const bytes = this.frame.finish(ports.digest, lap.number);
+    const bytes = this.frame.finish(this.context.ports.digest, lap.number);
     [this.frame, this.spareFrame] = [this.spareFrame, this.frame];
-    this.committing = this.waiting;
+    const entries = this.waiting;
     this.waiting = [];
-    for (const { log, endOffset } of this.committing) lap.logs.set(log, endOffset);
+    for (const { log, endOffset } of entries) lap.logs.set(log, endOffset);
     this.reserve.onAdded(bytes.length);
     lap.position += bytes.length;
-    lap.file.write(lap.position - bytes.length, [bytes], this);
+    this.running.begin(lap.descriptors, lap.position - bytes.length, bytes, entries);
   }
 
-  /** Called when the commit is written, and again when it is synced. */
-  onDiskDone(error: DiskError | null): void {
-    if (this.runner.isStopped) return;
-    if (error !== null) {
-      this.onFailed(error, this.isSyncing);
-      return;
-    }
-    this.isSyncing = !this.isSyncing;
-    if (this.isSyncing) {
-      this.laps[0].file.sync(this);
-      return;
-    }
-    const entries = this.committing;
-    this.committing = [];
-    this.commits++;
-    if (this.waiting.length > 0) this.context.ports.loop.atTurnEnd(this);
-    for (const entry of entries) entry.onCommitted();
-  }
-
-  /** Changes to the other file if the current lap is full or old. Also called every few seconds. */
-  endLapIfDue(): void {
-    if (this.state !== "open" || this.committing.length > 0 || this.taskCount > 0 || this.isClosing) return;
-    const [lap, next] = this.laps;
+  /** Whether the current lap is full or old, and the other file is free. */
+  private get isLapOver(): boolean {
+    if (this.taskCount > 0 || this.isClosing) return false;
     const { ports, config } = this.context;
-    const nowMs = ports.clock.monotonicMs();
+    const [{ position, startedMs }] = this.laps;
+    const isOld = ports.clock.monotonicMs() - startedMs >= config.backgroundFlushMs;
+    return position >= this.lapBytes || isOld || this.reserve.isLow;
+  }
+
+  /** Changes to the other file if the current lap is over. Also called every few seconds. */
+  endLapIfDue(): void {
+    if (this.state !== "open" || !this.running.isEmpty || this.taskCount > 0) return;
+    const [lap, next] = this.laps;
     // Even empty laps end until both files are empty, so that deleted records do not stay on an idle node.
-    if (lap.position === 0 && !lap.hasOldFrames && !next.hasOldFrames) {
-      lap.startedMs = nowMs;
-      return;
-    }
-    const isOld = nowMs - lap.startedMs >= config.backgroundFlushMs;
-    if (lap.position < this.lapBytes && !isOld && !this.reserve.isLow) return;
-    this.run(this.endLap(lap, next));
+    if (lap.position === 0 && !lap.hasOldFrames && !next.hasOldFrames)
+      lap.startedMs = this.context.ports.clock.monotonicMs();
+    else if (this.isLapOver) this.run(this.endLap(lap, next));
   }
 
   /** Takes no more writes. Once all logs are synced and the journal is idle, call `removeIfOpen`. */
@@ -199,6 +200,7 @@ export class Journal implements TurnTask, DiskCompletion {
   abandon(): void {
     this.isClosing = true;
     this.runner.stop();
+    this.running.stop();
     this.closeFiles();
     this.state = "unread";
   }
@@ -220,8 +222,9 @@ export class Journal implements TurnTask, DiskCompletion {
     yield* wait((resume) => this.directory.stampJournal(true, resume));
     disk.makeDirectory(this.folder);
     for (const name of JOURNAL_FILES) {
-      const file = disk.open(`${this.folder}/${name}`, true);
-      this.laps.push({ file, number: 1, startedMs: 0, position: 0, hasOldFrames: false, logs: new Map() });
+      const descriptors: DiskFile[] = [];
+      this.laps.push({ descriptors, number: 1, startedMs: 0, position: 0, hasOldFrames: false, logs: new Map() });
+      while (descriptors.length < MAX_OVERLAP) descriptors.push(disk.open(`${this.folder}/${name}`, true));
     }
     yield* onDisk(
       (done) => disk.syncDirectory(this.folder, done),
@@ -235,7 +238,7 @@ export class Journal implements TurnTask, DiskCompletion {
    * previous lap is now overwritten or cut off.
    */
   private *endLap(lap: Lap, next: Lap): Task {
-    if (!this.laps.every(({ file }) => this.isInPlace(file))) {
+    if (!this.laps.every(({ descriptors }) => this.isInPlace(descriptors[0]))) {
       this.context.ports.logger.warn("The journal was removed or replaced, and will be created again.", {
         path: this.folder,
       });
@@ -246,12 +249,13 @@ export class Journal implements TurnTask, DiskCompletion {
     this.laps.reverse();
     yield* flushAll([...lap.logs]);
     lap.logs.clear();
-    if (this.reserve.isLow) lap.file.truncate(0);
-    else if (lap.position > 0) yield* onDisk((done) => lap.file.write(0, [new Uint8Array(BLOCK_BYTES)], done));
-    yield* onDisk((done) => lap.file.sync(done));
-    for (let size = lap.file.size(); size > lap.position; size -= TRUNCATION_BYTES) {
-      lap.file.truncate(Math.max(lap.position, size - TRUNCATION_BYTES));
-      yield* onDisk((done) => lap.file.sync(done));
+    const [file] = lap.descriptors;
+    if (this.reserve.isLow) file.truncate(0);
+    else if (lap.position > 0) yield* onDisk((done) => file.write(0, [new Uint8Array(BLOCK_BYTES)], done));
+    yield* onDisk((done) => file.sync(done));
+    for (let size = file.size(); size > lap.position; size -= TRUNCATION_BYTES) {
+      file.truncate(Math.max(lap.position, size - TRUNCATION_BYTES));
+      yield* onDisk((done) => file.sync(done));
     }
     lap.hasOldFrames = lap.position > 0;
     lap.position = 0;
@@ -281,7 +285,7 @@ export class Journal implements TurnTask, DiskCompletion {
   }
 
   private closeFiles(): void {
-    for (const { file } of this.laps.splice(0)) file.close();
+    for (const { descriptors } of this.laps.splice(0)) for (const file of descriptors) file.close();
   }
 }
 
