@@ -197,6 +197,12 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   {
     message: "Fetch",
+    fields: ["Request.durableOffset", "Response.allowsFetchingAhead"],
+    purpose: "a follower that fetches before its sync has ended",
+    decision: 109,
+  },
+  {
+    message: "Fetch",
     fields: ["Request.wantsEmptyBatches"],
     purpose: "a backup's copy of the batches without records",
   },

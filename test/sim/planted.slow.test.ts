@@ -12,6 +12,8 @@ const SEEDS = 20;
 const LIKELY_SEEDS: Record<string, number> = {
   "isr-expansion-before-epoch-start": 3,
   "high-watermark-ignores-pending-isr": 3,
+  "notice-counts-all-fetched-records": 2,
+  "commit-acknowledged-out-of-order": 2,
   "peer-not-identified": 2,
   "own-voters-trusted": 5,
   "memory-given-back-early": 3,

@@ -261,6 +261,17 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     else this.queued.push(queued);
   }
 
+  /**
+   * Sends a notice, which gets no response and does not wait behind earlier calls. It is dropped unless the link is
+   * connected. Requires the option `stamper`.
+   */
+  notify<A extends Api>(api: A, version: number, body: Input<A["request"]>): void {
+    const stamp = this.options.stamper?.next(api, this.options.requestTimeoutMs, {}) ?? null;
+    if (stamp === null || this.session?.knowsVersions !== true) return;
+    stamp.isNotice = true;
+    this.session.write(api, version, body, this.sinceHandshake(stamp));
+  }
+
   /** Calls `Connection.recycle`. Use it only on links with a single caller. */
   recycle(isUnused: boolean): void {
     this.session?.recycle(isUnused);
@@ -293,9 +304,13 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   ): void {
     const now = awakeMs(this.ports);
     const deadlineMs = now + timeoutMs;
-    if (stamp !== null) stamp.sentMs = Math.floor(stamp.sentMs - this.handshakeMs);
-    this.session?.send({ api, version, handler, deadlineMs }, body, stamp);
+    this.session?.send({ api, version, handler, deadlineMs }, body, stamp && this.sinceHandshake(stamp));
     if (this.timer === null || deadlineMs < this.timerDueMs) this.setTimer(deadlineMs, now);
+  }
+
+  private sinceHandshake(stamp: Stamp): Stamp {
+    stamp.sentMs = Math.floor(stamp.sentMs - this.handshakeMs);
+    return stamp;
   }
 
   private sendQueued(queued: QueuedCall): void {

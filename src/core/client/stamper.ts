@@ -47,6 +47,7 @@ export class Stamper {
       maxAgeMs: Math.ceil(Math.min(timeoutMs, maxAgeMs)),
       controllerEpoch: quorum?.epoch ?? -1,
       leaderships: [...leaderships],
+      isNotice: false,
     };
   }
 }

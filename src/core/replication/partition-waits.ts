@@ -102,5 +102,7 @@ export interface LeaderFetcher {
   markStale(part: FetcherPart): void;
   /** Called when the partition's log has been written (or synced, if `ack.after=fsync`). */
   onWritten(part: FetcherPart): void;
+  /** Called when the journal has taken a write to the partition's log. */
+  onJournaling(part: FetcherPart): void;
   unfollow(part: FetcherPart): void;
 }

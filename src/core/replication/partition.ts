@@ -328,8 +328,8 @@ export class Partition implements LogListener {
   }
 
   /**
-   * Called when a follower fetches at `offset`, which means that it has all records below that
-   * offset. The offset has already been checked against the log and its epochs.
+   * Called when a follower reports that it has all records below `offset`, in a fetch or a notice.
+   * The offset has already been checked against the log and its epochs.
    */
   onFollowerFetch(replica: RemoteReplica, offset: number, logStartOffset: number, brokerEpoch: number): void {
     const log = this.log as Log;
@@ -511,8 +511,9 @@ export class Partition implements LogListener {
 
   // --- called by the log
 
-  onLogWritten(): void {
+  onLogWritten(isJournaled: boolean): void {
     if (!this.log?.flushAfterWrite) this.onLocalEndMoved();
+    else if (isJournaled) this.fetchState?.fetcher.onJournaling(this.fetchState);
     this.manager.operations.onLogProgress();
   }
 

@@ -6,7 +6,7 @@ import type { PartitionImage } from "../metadata/image.js";
 import { LeaderEpochs } from "../storage/leader-epochs.js";
 import type { Log } from "../storage/log.js";
 import { divergingOffset } from "./fetcher/follower-log.js";
-import { divergenceAction, mustReport, mustResign, nextHighWatermark } from "./replica-rules.js";
+import { countedEnd, divergenceAction, mustReport, mustResign, nextHighWatermark } from "./replica-rules.js";
 
 test("the high watermark waits for a follower outside the ISR only if it is about to join", () => {
   const replicas = [{ endOffset: 7, inMaximalIsr: false }];
@@ -20,6 +20,10 @@ test("the high watermark neither passes the leader's own write nor goes back", (
   const withFollowerAt = (endOffset: number) =>
     nextHighWatermark({ ...leader, replicas: [{ endOffset, inMaximalIsr: true }] });
   assert.deepEqual([9, -1].map(withFollowerAt), [7, 5]);
+});
+
+test("a follower counts with neither unsynced records nor records that the leader has not compared", () => {
+  assert.deepEqual([countedEnd(9, 7), countedEnd(7, 9)], [7, 7]);
 });
 
 test("heartbeats carry no reports while a partition has a leader, or from a replica that can simply be elected", () => {

@@ -4,7 +4,7 @@ import { NO_LEADER, type PartitionImage } from "../metadata/image.js";
 import { directoryOf, isEligible } from "../metadata/partition.js";
 
 export interface FollowerProgress {
-  /** Offset of the last fetch; −1 if there was none. */
+  /** The follower's `countedEnd`; −1 if it has not fetched. */
   readonly endOffset: number;
   /** Whether the follower is in the ISR, or proposed for it. */
   readonly inMaximalIsr: boolean;
@@ -30,6 +30,14 @@ export function nextHighWatermark<Follower extends FollowerProgress>(leader: Lea
     if (follower.endOffset < offset && (follower.inMaximalIsr || leader.isJoining(follower)))
       offset = follower.endOffset;
   return Math.max(offset, leader.highWatermark);
+}
+
+/**
+ * Returns the end with which a follower counts for the high watermark and the ISR. One that fetches ahead has synced
+ * only a part of its records, and the leader has compared only those below `fetchOffset` with its own.
+ */
+export function countedEnd(fetchOffset: number, durableOffset: number): number {
+  return Math.min(fetchOffset, durableOffset);
 }
 
 /**

@@ -8,9 +8,9 @@ import type { TombstoneAgreement } from "./compaction/tombstone-waits.js";
 export interface LogListener {
   /**
    * Called when `logEndOffset` has advanced. All records below that offset have been passed to the
-   * operating system.
+   * operating system. `isJournaled` says whether the journal will make them durable.
    */
-  onLogWritten(): void;
+  onLogWritten(isJournaled: boolean): void;
   /**
    * Called when `durableOffset` has advanced. All records below that offset survive a power
    * failure.

@@ -430,7 +430,7 @@ export class Log implements LocalLog {
     this.offsets.onWritten(end);
     this.noteEnd(true);
     if (this.failure !== null) return;
-    this.listener?.onLogWritten();
+    this.listener?.onLogWritten(isJournaled);
     if (this.failure !== null || isJournaled) return;
     this.syncer.request(this.flushAfterWrite || this.syncer.isEarlySyncDue() ? this.logEndOffset : 0);
   }

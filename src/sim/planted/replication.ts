@@ -3,6 +3,7 @@ import type { PartitionFetchState } from "../../core/replication/fetcher/partiti
 import { ReplicaFetcher } from "../../core/replication/fetcher/replica-fetcher.js";
 import { AppendPart } from "../../core/replication/operations/append-operation.js";
 import { FetchOperation } from "../../core/replication/operations/fetch-operation.js";
+import { FetchPart } from "../../core/replication/operations/fetch-part.js";
 import { Partition } from "../../core/replication/partition.js";
 import { type EpochEndOffset, LeaderEpochs } from "../../core/storage/leader-epochs.js";
 import type { Log } from "../../core/storage/log.js";
@@ -196,6 +197,21 @@ export const REPORT_BEYOND_FLUSH: PlantedBug = {
   invariants: [13],
   within: 5,
   plant: () => replaceMethod(ReplicaFetcher, "startWriting", () => function doNotWait(this: unknown): void {}),
+};
+
+/** With this bug, a notice about a follower's first sync also counts for the records that it has fetched since. */
+export const NOTICE_COUNTS_ALL_FETCHED: PlantedBug = {
+  name: "notice-counts-all-fetched-records",
+  what: "a leader takes a follower's notice to mean that all it has fetched is durable",
+  invariants: [13],
+  within: 5,
+  focus: (scenario) => ({ ...scenario, ackAfter: "fsync", hasJournalFaults: true, batchesPerSecond: 60 }),
+  plant: () =>
+    replaceMethod(FetchPart, "onDurable", (original) => {
+      return function onDurable(this: FetchPart, _durableOffset: number, follower: never): unknown {
+        return original.call(this, this.fetchOffset as never, follower);
+      };
+    }),
 };
 
 /**

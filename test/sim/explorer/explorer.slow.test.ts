@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { explore } from "./explore.js";
 import { hasCompleteLeader, keepsRecords } from "./invariants.js";
 import { PRODUCT_RULES, type Rules } from "./rules.js";
-import { assertNoViolation, CONFIGS, SMALL_SEARCHES } from "./searches.js";
+import { AHEAD, assertNoViolation, CONFIGS, SMALL_SEARCHES } from "./searches.js";
 
 test("no history loses a committed record, waits needlessly or leaves a follower behind", (t) => {
   for (const search of SMALL_SEARCHES) assertNoViolation(t, search);
@@ -34,6 +34,11 @@ test("letting any two intact replicas elect loses a record", () => {
 test("counting reports with a raised min.insync.replicas elects a stale replica, without any bad disk", () => {
   const { violation } = explore(CONFIGS, [hasCompleteLeader], { ...PRODUCT_RULES, countsWithCurrentMinIsr: true });
   assert.match(violation, /the minimum ISR becomes 3.*the leader lacks a committed record$/s);
+});
+
+test("counting what a follower has fetched ahead, as Apache Kafka would, loses a record", () => {
+  const rules: Rules = { ...PRODUCT_RULES, countedEnd: (fetchOffset) => fetchOffset };
+  assert.match(explore(AHEAD, [keepsRecords], rules).violation, /fetches ahead.*crash.*is in no log$/s);
 });
 
 test("known limit: with min.insync.replicas=1, the only holder leads although its disk forgot", () => {

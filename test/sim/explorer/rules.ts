@@ -1,3 +1,4 @@
+import { countedEnd } from "../../../src/core/replication/replica-rules.js";
 import { directoryVerdict } from "../../../src/core/storage/directories/directory-verdict.js";
 
 /** A crash is a kill, a power loss or a failed volume. */
@@ -22,6 +23,7 @@ export interface Standing {
 /** The rules that a test can replace with wrong ones. */
 export interface Rules {
   standingAfter(start: Start): Standing;
+  countedEnd(fetchOffset: number, durableOffset: number): number;
   /** Whether brokers report their logs and act as witnesses. Apache Kafka's do neither. */
   readonly comparesReplicas: boolean;
   /** Whether any two replicas that know of no damage elect the more complete one. */
@@ -45,5 +47,6 @@ export const PRODUCT_RULES: Rules = {
     });
     return { isUnverified, knowsEpoch: keepsBrokerEpoch, isDamaged: false };
   },
+  countedEnd,
   comparesReplicas: true,
 };

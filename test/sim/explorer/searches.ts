@@ -33,17 +33,22 @@ export const CONFIGS: Search = {
   without: /crash|damage|old copy|takes over|unregistered/,
 };
 
+export const AHEAD: Search = { name: "followers that fetch ahead", records: 1, faults: 1, fetchesAhead: true };
+
 /** The searches of the gate, cheapest first. */
 export const SMALL_SEARCHES: readonly Search[] = [
   { name: "conflicting logs", records: 2, faults: 3, without: /crash|stop|takes over/ },
   { name: "a reverted snapshot", records: 1, faults: 1, beyond: "reverts after a clean stop", without: /crash/ },
   { name: "one outage", records: 1, faults: 1, hasDelays: true },
+  AHEAD,
   CONFIGS,
   { name: "an operator in one outage", records: 1, faults: 1, hasDelays: true, operations: 1 },
   { name: "two faults", records: 1, faults: 2 },
 ];
 
 export const LARGE_SEARCHES: readonly Search[] = [
+  { name: "two records that are fetched ahead", records: 2, faults: 1, hasDelays: true, fetchesAhead: true },
+  { name: "two faults while followers fetch ahead", records: 1, faults: 2, fetchesAhead: true },
   { name: "two records and an operator", records: 2, faults: 1, hasDelays: true, operations: 1 },
   { name: "two faults and an operator", records: 1, faults: 2, operations: 1 },
   { name: "two records and two faults", records: 2, faults: 2 },

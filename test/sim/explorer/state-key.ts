@@ -38,11 +38,12 @@ export function keyOf(world: World): string {
       epochs.push(view.leaderEpoch);
     }
     if (leadership === null) continue;
-    const { epochStart, fetched, proposal, restarted } = leadership;
+    const { epochStart, fetched, matched, proposal, restarted } = leadership;
     values.push(epochStart, minIsr);
     for (const each of ids)
       values.push(
         Math.max(fetched[each - 1], highWatermark),
+        matched[each - 1] + 1,
         bits(proposal?.includes(each) === true, restarted.includes(each)),
       );
   }

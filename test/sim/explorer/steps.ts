@@ -9,6 +9,8 @@ export interface Bounds {
   readonly faults: number;
   /** Whether messages between brokers and the controller may be delayed. */
   readonly hasDelays?: boolean;
+  /** Whether followers may fetch before they have synced their records, and report that later. */
+  readonly fetchesAhead?: boolean;
   /** Maximum number of an operator's requests in one history. */
   readonly operations?: number;
   /** Adds something that the bad disk does, and that the promise does not cover. */
@@ -36,6 +38,7 @@ export function* freeSteps(world: World, bounds: Bounds): Iterable<Step> {
       yield [`${id} fetches`, (next) => next.fetch(id, 1)];
       if (world.replica(world.viewOf(id).leader).log.length > log.length)
         yield [`${id} fetches, and gets no record`, (next) => next.fetch(id, 0)];
+      if (bounds.fetchesAhead) yield* stepsAhead(world, id);
     }
     if (isDelayed) {
       const catchUp = (next: World): void => {
@@ -54,6 +57,13 @@ export function* freeSteps(world: World, bounds: Bounds): Iterable<Step> {
     if (ids.every((id) => !fenced.includes(id) && !world.isServing(id)))
       yield [`the controller fences ${ids}`, (next) => next.send({ kind: "fence", ids })];
   if (world.operations < (bounds.operations ?? 0)) yield* operations(world);
+}
+
+function* stepsAhead(world: World, id: number): Iterable<Step> {
+  const { unsynced } = world.replica(id);
+  yield [`${id} fetches ahead`, (next) => next.fetch(id, 1, true)];
+  if (unsynced > 0) yield [`${id} syncs a record`, (next) => next.change(id, { unsynced: unsynced - 1 })];
+  if (world.matchedEnd(id) >= 0) yield [`${id} reports what is durable`, (next) => next.reportDurable(id)];
 }
 
 /** Returns the number of intact replicas that may elect by a wrong rule. */

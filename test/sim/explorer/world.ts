@@ -19,8 +19,10 @@ export type Records = readonly number[];
 
 export interface Leadership {
   readonly epochStart: number;
-  /** Offset of each broker's last fetch; −1 if there was none. */
+  /** The end with which each broker counts; −1 if it has not fetched. */
   readonly fetched: readonly number[];
+  /** Offset of each broker's last fetch, if it has fetched ahead and its log has matched; otherwise −1. */
+  readonly matched: readonly number[];
   /** The proposed ISR; null if no request is under way. */
   readonly proposal: readonly number[] | null;
   /** Members of the proposal that have registered again since their fetch. */
@@ -138,7 +140,8 @@ export class World {
     const old = this.replica(id);
     const kept = leaderEpoch === before.leaderEpoch ? old.leadership : null;
     const fetched = BROKERS.map((each) => (kept !== null && isr.includes(each) ? kept.fetched[each - 1] : -1));
-    const leadership = { epochStart: kept?.epochStart ?? old.log.length, fetched, proposal: null, restarted: [] };
+    const epochStart = kept?.epochStart ?? old.log.length;
+    const leadership = { epochStart, fetched, matched: kept?.matched ?? [-1, -1, -1], proposal: null, restarted: [] };
     this.change(id, {
       view: null,
       minIsr: this.metadata.minIsr,
@@ -207,6 +210,7 @@ export class World {
     if (stop === "crash") this.change(id, { highWatermark: 0 });
     else this.change(id, { unsynced: 0 });
     this.change(id, { stop, leadership: null, view: null, isDelayed: false });
+    for (const other of BROKERS) this.setMatched(other, id, -1);
   }
 
   start(id: number, log: Records, { isUnverified, knowsEpoch, isDamaged }: Standing): void {
@@ -240,10 +244,15 @@ export class World {
     return this.replica(leader).leadership !== null && this.viewOf(leader).leaderEpoch === leaderEpoch;
   }
 
-  /** Reports a follower's end to its leader. The response has at most `maxRecords`, which the follower syncs. */
-  fetch(id: number, maxRecords: number): void {
+  /**
+   * Reports a follower's end to its leader. The response has at most `maxRecords`. The follower syncs before the request
+   * and after the response, unless it fetches ahead.
+   */
+  fetch(id: number, maxRecords: number, isAhead = false): void {
     const { leader, leaderEpoch } = this.viewOf(id);
     const { log, lostEnd, highWatermark } = this.replica(id);
+    const unsynced = isAhead ? this.replica(id).unsynced : 0;
+    this.setMatched(leader, id, -1);
     const source = this.replica(leader);
     const lastEpoch = log.at(-1);
     if (lastEpoch !== undefined) {
@@ -256,15 +265,32 @@ export class World {
         return;
       }
     }
-    this.onFetch(leader, id, log.length);
+    if (isAhead) this.setMatched(leader, id, log.length);
+    this.onFetch(leader, id, this.rules.countedEnd(log.length, log.length - unsynced));
     const longer = [...log, ...source.log.slice(log.length, log.length + maxRecords)];
     const committed = this.replica(leader).highWatermark;
     this.change(id, {
       log: longer,
-      unsynced: 0,
+      unsynced: isAhead ? unsynced + longer.length - log.length : 0,
       highWatermark: Math.max(highWatermark, Math.min(committed, longer.length)),
       lostEnd: longer.length >= committed && this.isLost(id, id) ? -1 : lostEnd,
     });
+  }
+
+  /** Returns the offset up to which a follower's leader takes its word without a fetch; −1 if it does not. */
+  matchedEnd(id: number): number {
+    return this.replica(this.viewOf(id).leader).leadership?.matched[id - 1] ?? -1;
+  }
+
+  reportDurable(id: number): void {
+    const { log, unsynced } = this.replica(id);
+    this.onFetch(this.viewOf(id).leader, id, this.rules.countedEnd(this.matchedEnd(id), log.length - unsynced));
+  }
+
+  private setMatched(leader: number, id: number, offset: number): void {
+    const matched = this.replica(leader).leadership?.matched;
+    if (matched !== undefined && matched[id - 1] !== offset)
+      this.changeLeader(leader, { matched: matched.with(id - 1, offset) });
   }
 
   private onDiverging(id: number, leader: number, offset: number): void {

@@ -4,7 +4,7 @@
  * - 1: oldest version in Kafka 4
  * - 2: flexible
  */
-import { array, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.js";
 
 export const RequestHeader = message("RequestHeader", "1-2", "2+", {
   requestApiKey: int16("0+"),
@@ -21,6 +21,8 @@ export const RequestHeader = message("RequestHeader", "1-2", "2+", {
     /** Epoch of the controller that the request is meant for; −1 if it is meant for none. */
     controllerEpoch: int32("2+"),
     leaderships: array("2+").of({ topicId: uuid("2+"), partition: int32("2+"), leaderEpoch: int32("2+") }),
+    /** Whether the request gets no response, and may start while an earlier one waits (decision 109). */
+    isNotice: bool("2+", { tag: 0 }),
   }),
 });
 export type RequestHeader = Value<typeof RequestHeader>;

@@ -29,6 +29,8 @@
  * a follower that compaction may have removed tombstones or transaction markers above its fetch offset.
  * With `cleaning` and `compaction`, the replicas agree on which of these may go (tombstone-agreement.ts).
  * With `kept`, a leader names the removed records that the follower must keep for `holdfast undo`.
+ * A leader with `allowsFetchingAhead` lets the follower of that session fetch before its records are synced. The
+ * follower then says in `durableOffset` how far they are, also in notices (decision 109).
  * With `wantsEmptyBatches`, a backup gets the batches without records that consumers are spared.
  * In the metadata quorum, `voterReport` has a voter's clock and configs, and `knownDirectoryId` and `voterView` are
  * as in Vote.
@@ -79,6 +81,7 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
         cleanBelow: int64("12+"),
         expiredBelow: int64("12+"),
       }),
+      durableOffset: int64("12+", { default: INT64_MAX, tag: 10_001 }),
     }),
   }),
   forgottenTopicsData: array("7+").of({
@@ -161,5 +164,6 @@ export const FetchResponse = message("FetchResponse", "4-18", "12+", {
     rack: string("16+", { nullable: "16+", default: null }),
   }),
   knownDirectoryId: uuid("12+", { tag: 10_000 }),
+  allowsFetchingAhead: bool("12+", { tag: 10_001, ignorable: true }),
 });
 export type FetchResponse = Value<typeof FetchResponse>;

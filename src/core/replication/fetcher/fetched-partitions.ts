@@ -35,6 +35,8 @@ const NO_ROOM_RETRY_MS = 500;
 export class FetchedPartitions {
   /** Whether an in-sync partition received records since the last fetch. */
   isBusy = false;
+  /** Size of the records in the last response. */
+  bytes = 0;
   /** Partitions whose records were dropped for lack of disk space since the last request. */
   readonly withoutRoom: { topicId: string; partition: number; offset: number }[] = [];
   private readonly fetcher: ReplicaFetcher;
@@ -178,6 +180,7 @@ export class FetchedPartitions {
     }
     if (data.records !== null && data.records.length > 0 && this.admit(fetchState, log, data.records.length)) {
       if (fetchState.isCaughtUp) this.isBusy = true;
+      this.bytes += data.records.length;
       const before = log.appendEndOffset;
       this.received.push({ log, reads: log.tail.reads });
       const { records } = data;

@@ -8,6 +8,7 @@ export class SessionEntry {
   readonly index: number;
   isInSession = false;
   offset = -1;
+  durableOffset = -1;
   leaderEpoch = -1;
   lastEpoch = -1;
   logStart = -1;
@@ -27,6 +28,8 @@ export class SessionEntry {
 export class FollowerSession {
   id = 0;
   epoch = 0;
+  /** Whether the leader has offered to tell fetched from durable records in this session. */
+  allowsFetchingAhead = false;
   private readonly members = new Set<SessionEntry>();
   /** Members whose partitions are no longer followed. */
   private unfollowed: SessionEntry[] = [];
@@ -41,6 +44,7 @@ export class FollowerSession {
   update(
     entry: SessionEntry,
     offset: number,
+    durableOffset: number,
     leaderEpoch: number,
     lastEpoch: number,
     logStart: number,
@@ -49,6 +53,7 @@ export class FollowerSession {
   ): boolean {
     const isSame =
       entry.offset === offset &&
+      entry.durableOffset === durableOffset &&
       entry.leaderEpoch === leaderEpoch &&
       entry.lastEpoch === lastEpoch &&
       entry.logStart === logStart &&
@@ -59,6 +64,7 @@ export class FollowerSession {
     if (!entry.isInSession) this.members.add(entry);
     entry.isInSession = true;
     entry.offset = offset;
+    entry.durableOffset = durableOffset;
     entry.leaderEpoch = leaderEpoch;
     entry.lastEpoch = lastEpoch;
     entry.logStart = logStart;
@@ -100,14 +106,18 @@ export class FollowerSession {
   }
 
   /** Called for a response without an error. Its `sessionId` is 0 if the leader has no room for a session. */
-  onResponse(sessionId: number): void {
-    if (this.isFull) this.id = sessionId;
+  onResponse(sessionId: number, allowsFetchingAhead: boolean): void {
+    if (this.isFull) {
+      this.id = sessionId;
+      this.allowsFetchingAhead = allowsFetchingAhead && sessionId !== 0;
+    }
     if (this.id !== 0) this.epoch = this.epoch === MAX_EPOCH ? 1 : this.epoch + 1;
   }
 
   /** Makes the next fetch start a new session, which also closes the old one at the leader. */
   end(): void {
     this.epoch = 0;
+    this.allowsFetchingAhead = false;
     this.unfollowed = [];
     for (const entry of this.members) entry.isInSession = false;
     this.members.clear();

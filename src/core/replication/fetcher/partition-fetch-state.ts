@@ -20,6 +20,8 @@ export class PartitionFetchState implements ThrottledPart {
    * partition is not fetched, because the fetch offset would report the data as written.
    */
   isWriting = false;
+  /** Whether the partition is fetched although the journal has yet to commit its last records. */
+  isAhead = false;
   /** Whether the offset at which to continue is being requested from the leader or remote storage. */
   isResetting = false;
   /** Whether the log needs no `ContentCheck` against this leader. */

@@ -13,6 +13,7 @@ import type { ReplicaContext } from "../replica-context.js";
 import { FollowerThrottle } from "../throttles/follower-throttle.js";
 import { cleaningReportOf } from "../tombstone-agreement.js";
 import { CatchUpThrottle } from "./catch-up-throttle.js";
+import { DurableNotices } from "./durable-notices.js";
 import { FetchedPartitions } from "./fetched-partitions.js";
 import type { FetcherSettings } from "./fetcher-settings.js";
 import { hasUnwrittenData } from "./follower-log.js";
@@ -50,6 +51,8 @@ const LONG_POLL_MS = 5;
 const BACKED_UP_RETRY_MS = 5;
 /** Default limit on a response while no partition is catching up. Each acknowledgement waits for about two responses. */
 const IN_SYNC_RESPONSE_BYTES = 4 * 1024 * 1024;
+/** Largest response after which a follower fetches ahead. Heavier loads need their large batches more than a quick sync. */
+const MAX_AHEAD_BYTES = 64 * 1024;
 /** Limit on a connection's first response for a replica outside the ISR, because the link may be narrow. */
 const FIRST_REBUILD_BYTES = 1024 * 1024;
 /**
@@ -62,7 +65,8 @@ const SILENCE_MS = 1000;
  * Fetches from one leader (Kafka: ReplicaFetcherThread). Each fetch covers all partitions that this
  * broker replicates from that leader, and a fetch session lets requests list only changes. The next
  * fetch is sent only after the data of the previous fetch has been written (or synced), because the
- * fetch offsets report to the leader which records this replica has.
+ * fetch offsets report to the leader which records this replica has. After small writes, an in-sync
+ * replica fetches ahead of its sync, and reports that separately (decision 109).
  */
 export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   readonly brokerId: number;
@@ -82,6 +86,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private count = 0;
   private writingCount = 0;
   private readonly session = new FollowerSession();
+  private readonly notices: DurableNotices;
   readonly fetched: FetchedPartitions;
   private readonly catchUpThrottle = new CatchUpThrottle();
   private readonly transfers: TransferTimer;
@@ -127,6 +132,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       incarnationId,
       stamper: new Stamper(manager.ports),
     });
+    this.notices = new DurableNotices(manager, this.link, this.session);
     this.onApplied = onApplied;
     this.transfers = new TransferTimer(manager.ports);
     this.link.listener = this.transfers;
@@ -238,11 +244,30 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   /** Called by the partition when its log has been written (or synced, if `ack.after=fsync`). */
   onWritten(fetchState: PartitionFetchState): void {
     const { log } = fetchState.partition;
-    if (!fetchState.isWriting || log === null || hasUnwrittenData(log)) return;
-    fetchState.isWriting = false;
-    this.writingCount--;
+    if (log === null) return;
+    if (fetchState.isAhead) {
+      this.stale.add(fetchState);
+      this.notices.add(fetchState);
+    }
+    if (hasUnwrittenData(log)) return;
+    fetchState.isAhead = false;
+    if (!fetchState.isWriting) return;
+    this.stopWriting(fetchState);
     if (log.damage !== null) this.manager.damaged.clearIfRefetched(fetchState.partition, log);
-    if (this.writingCount === 0) this.scheduleFetch();
+  }
+
+  /** Called by the partition when the journal has taken a write to its log. */
+  onJournaling(fetchState: PartitionFetchState): void {
+    const { log, isr } = fetchState.partition;
+    if (!this.session.allowsFetchingAhead || this.fetched.bytes > MAX_AHEAD_BYTES || !fetchState.isWriting) return;
+    if (log?.damage !== null || log.logEndOffset < log.appendEndOffset || !isr.includes(this.manager.nodeId)) return;
+    fetchState.isAhead = true;
+    this.stopWriting(fetchState);
+  }
+
+  private stopWriting(fetchState: PartitionFetchState): void {
+    fetchState.isWriting = false;
+    if (--this.writingCount === 0) this.scheduleFetch();
   }
 
   onTurnEnd(): void {
@@ -294,7 +319,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (this.needsNewSession) session.end();
     this.needsNewSession = false;
     const { isFull } = session;
-    if (isFull) for (const parts of this.byTopic.values()) for (const each of parts.values()) this.stale.add(each);
+    if (isFull) this.beginSession();
     const topics = new Map<string, RequestPartition[]>();
     if (this.throttle.isActive) {
       for (const each of this.throttle.limited) this.markStale(each);
@@ -371,6 +396,15 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     );
   }
 
+  private beginSession(): void {
+    for (const each of this.fetchStates()) {
+      const { log } = each.partition;
+      this.stale.add(each);
+      // The leader has yet to say that it tells fetched from durable records.
+      if (each.isAhead && log !== null && hasUnwrittenData(log)) this.startWriting(each);
+    }
+  }
+
   /**
    * Returns the partition's entry for the next request, or null if the leader's session is up to
    * date.
@@ -384,13 +418,15 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (!sent.isInSession) this.includesNewPartition = true;
     const cleaning = cleaningReportOf(log);
     const start = log.durableStartOffset;
-    if (!this.session.update(sent, offset, partition.leaderEpoch, lastEpoch, start, throttleBytes, cleaning))
+    const durable = fetchState.isAhead ? Math.min(offset, partition.localEndOffset) : offset;
+    if (!this.session.update(sent, offset, durable, partition.leaderEpoch, lastEpoch, start, throttleBytes, cleaning))
       return null;
     const catchUpBytes = fetchState.isCaughtUp ? maxPartitionBytes : this.catchUpThrottle.partitionBytes;
     return {
       partition: partition.index,
       currentLeaderEpoch: partition.leaderEpoch,
       fetchOffset: offset,
+      durableOffset: durable < offset ? durable : undefined,
       lastFetchedEpoch: lastEpoch,
       highWatermark: fetchState.witnessOffset >= 0 ? offset : undefined,
       logStartOffset: start,
@@ -451,7 +487,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       }
       return;
     }
-    this.session.onResponse(response.sessionId);
+    this.session.onResponse(response.sessionId, response.allowsFetchingAhead);
+    this.fetched.bytes = 0;
     const { tail } = this.manager.options.logs.context;
     tail.isReceiving = true;
     for (const topic of response.responses) {

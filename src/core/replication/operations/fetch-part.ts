@@ -5,6 +5,7 @@ import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
 import type { SessionPart } from "../partition-waits.js";
 import type { RemoteReplica } from "../remote-replica.js";
+import { countedEnd } from "../replica-rules.js";
 import { type CleaningReport, type CompactionNotice, isSameAgreement } from "../tombstone-agreement.js";
 import { EmptyBatches } from "./empty-batches.js";
 import type { FetchOperation } from "./fetch-operation.js";
@@ -21,6 +22,8 @@ export class FetchPart extends LogRead {
   readonly topicId: Uuid;
   readonly index: number;
   fetchOffset = 0;
+  /** End of a follower's synced records. It is below `fetchOffset` only if the follower fetches ahead. */
+  durableOffset: number = Number.POSITIVE_INFINITY;
   /**
    * Maximum bytes for this partition, from the request. `maxBytes` may be lower, because the whole
    * fetch has a limit too.
@@ -76,6 +79,8 @@ export class FetchPart extends LogRead {
   isStale = false;
   /** The leader's view of the follower's state; null for a consumer. */
   replica: RemoteReplica | null = null;
+  /** Leader epoch in which the follower's log has matched up to `fetchOffset`; −1 if that is not known. */
+  matchedEpoch = -1;
   /** Whether the current read is limited in favour of other partitions (see `BulkWrites`). */
   givesWay = false;
 
@@ -104,6 +109,17 @@ export class FetchPart extends LogRead {
     const { replica, watched } = this;
     if (replica !== null && watched !== null) replica.updateCaughtUp(offset, watched.fetchedMs);
     this.markStale();
+  }
+
+  /** Counts a follower's notice, if the last fetch of this part is still what the leader knows of that follower. */
+  onDurable(durableOffset: number, follower: { readonly replicaId: number; readonly replicaEpoch: number }): void {
+    const { partition } = this;
+    const replica = partition?.replica(follower.replicaId);
+    this.durableOffset = durableOffset;
+    if (partition?.leaderEpoch !== this.matchedEpoch || replica?.lastFetchPart !== this) return;
+    if (replica.brokerEpoch !== follower.replicaEpoch) return;
+    const end = countedEnd(this.fetchOffset, durableOffset);
+    partition.onFollowerFetch(replica, end, this.followerLogStart, replica.brokerEpoch);
   }
 
   /** Subscribes to changes in the partition. */
@@ -162,6 +178,7 @@ export class FetchPart extends LogRead {
     this.clear();
     this.errorCode = ErrorCode.NONE;
     this.isUnknown = false;
+    this.matchedEpoch = -1;
     this.highWatermark = -1;
     this.lastStableOffset = -1;
     this.logStart = -1;

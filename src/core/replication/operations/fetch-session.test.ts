@@ -42,6 +42,7 @@ function request(
           logStartOffset: -1,
           partitionMaxBytes: 1000,
           cleaning: null,
+          durableOffset: 0,
           replicaDirectoryId: TOPIC_ID,
           highWatermark: 0,
         })),

@@ -97,6 +97,14 @@ export class FetchSession {
     }
   }
 
+  /** Takes a follower's word that more of the records which it has fetched ahead are durable. */
+  onNotice({ topics, replicaState }: FetchRequest): void {
+    for (const { topicId, partitions } of topics) {
+      for (const { partition, durableOffset } of partitions)
+        this.topics.get(topicId)?.get(partition)?.onDurable(durableOffset, replicaState);
+    }
+  }
+
   private forget(request: FetchRequest): void {
     const forgotten: FetchPart[] = [];
     for (const topic of request.forgottenTopicsData) {
@@ -127,6 +135,8 @@ function setRequestFields(part: FetchPart, data: RequestPartition): void {
   // received.
   if (part.currentLeaderEpoch !== data.currentLeaderEpoch) part.sentHighWatermark = -1;
   part.fetchOffset = data.fetchOffset;
+  part.durableOffset = data.durableOffset;
+  part.matchedEpoch = -1;
   part.partitionMaxBytes = data.partitionMaxBytes;
   part.currentLeaderEpoch = data.currentLeaderEpoch;
   part.lastFetchedEpoch = data.lastFetchedEpoch;
@@ -231,6 +241,10 @@ export class FetchSessions {
       }
     }
     return context;
+  }
+
+  onNotice(notice: FetchRequest): void {
+    this.sessions.get(notice.sessionId)?.onNotice(notice);
   }
 
   /** Applies a request to its session. Returns false if the session has grown too large to keep. */

@@ -6,6 +6,7 @@ import type { Log } from "../../storage/log.js";
 import type { Partition } from "../partition.js";
 import type { WaitingFetch } from "../partition-waits.js";
 import type { ReplicaContext } from "../replica-context.js";
+import { countedEnd } from "../replica-rules.js";
 import { preferredReplica, type RackSelection } from "../replica-selector.js";
 import { exchangeReports, noticeOf } from "../tombstone-agreement.js";
 import type { FetchOperation } from "./fetch-operation.js";
@@ -146,7 +147,13 @@ function prepareFollower(operation: FetchOperation, part: FetchPart, partition: 
     return null;
   }
   if (replica.lastFetchPart !== part) partition.onFetchPartChanged(part, replica);
-  partition.onFollowerFetch(replica, offset, part.followerLogStart, operation.replicaEpoch);
+  part.matchedEpoch = partition.leaderEpoch;
+  partition.onFollowerFetch(
+    replica,
+    countedEnd(offset, part.durableOffset),
+    part.followerLogStart,
+    operation.replicaEpoch,
+  );
   setLogOffsets(part, log);
   part.startOffset = offset;
   part.maxOffset = log.appendEndOffset;

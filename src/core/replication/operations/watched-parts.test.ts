@@ -29,6 +29,7 @@ class Follower {
           partition: 0,
           currentLeaderEpoch: 0,
           fetchOffset,
+          durableOffset: fetchOffset,
           lastFetchedEpoch: -1,
           logStartOffset: 0,
           partitionMaxBytes: 1_048_576,

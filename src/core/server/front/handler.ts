@@ -16,6 +16,8 @@ export interface Handler<A extends Api = Api> {
    * a controller's listener, all requests are pipelined.
    */
   readonly pipelined?: boolean;
+  /** Whether `onBroker` finishes another node's notice at once, so that it may start while any request waits. */
+  readonly takesNotices?: boolean;
   /**
    * Whether requests on a broker's listener are forwarded to the controller, which then authorizes
    * them.

@@ -52,8 +52,8 @@ const NO_RESPONSE: readonly Uint8Array[] = [];
  *
  * As in Kafka, a request starts after the previous response. Only a pipelined request (Produce) may
  * start while other pipelined requests wait for their responses, because their records have already
- * been appended in order. All buffers are bounded, and data that does not fit stays in the client's
- * socket.
+ * been appended in order. A follower's notice may start behind its waiting fetch. All buffers are
+ * bounded, and data that does not fit stays in the client's socket.
  */
 export class ServerConnection implements ClientConnection, ConnectionHandler, Responder, TurnTask, MemoryUser {
   readonly id: number;
@@ -400,7 +400,8 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     if (this.authentication.isExchanging === true) this.rejectDuringLogin(header, frame);
     const handler = this.getHandler(header);
     const isPipelined = this.isOnControllerListener || handler.pipelined === true;
-    const mayStart = this.mayStart(isPipelined);
+    const isNotice = handler.takesNotices === true && header.stamp?.isNotice === true;
+    const mayStart = isNotice ? this.inFlight.length < MAX_REQUESTS : this.mayStart(isPipelined);
     this.isHeld = mayStart && !this.isOnControllerListener && this.front.held.holds(this, handler.api);
     if (!mayStart || this.isHeld) {
       this.nextFrame = frame;

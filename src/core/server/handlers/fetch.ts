@@ -41,9 +41,15 @@ const STORAGE_ERROR_FROM = 6;
  */
 export const fetch = handler({
   api: Apis.Fetch,
+  takesNotices: true,
   onBroker(request, scope) {
     const { body, version } = request;
     const replicaId = version >= 15 ? body.replicaState.replicaId : body.replicaId;
+    if (request.stamp?.isNotice === true) {
+      if (authorize(request, scope, API_RULES.Fetch.follower, CLUSTER_NAME)) scope.replicas.sessions.onNotice(body);
+      request.finish();
+      return;
+    }
     if (replicaId >= 0 && !authorize(request, scope, API_RULES.Fetch.follower, CLUSTER_NAME)) {
       request.respondWithError(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       return;
@@ -203,11 +209,12 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     }
     if (scope.events.wantsTraffic) this.emitEvents();
     const { sessionId } = this;
+    const allowsFetchingAhead = this.replicaEpoch >= 0 && request.stamp !== undefined && !this.isIncremental;
     if (leaders.size > 0 && version >= ENDPOINTS_FROM) {
       const endpoints = nodeEndpoints(scope, leaders, request.caller.listener);
-      request.respond({ sessionId, responses, nodeEndpoints: endpoints });
+      request.respond({ sessionId, responses, nodeEndpoints: endpoints, allowsFetchingAhead });
     } else {
-      request.respond({ sessionId, responses });
+      request.respond({ sessionId, responses, allowsFetchingAhead });
     }
   }
 
