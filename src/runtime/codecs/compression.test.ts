@@ -47,6 +47,28 @@ for (const [name, codec] of CODECS) {
   });
 }
 
+for (const [name, codec] of CODECS.filter(([name]) => name === "gzip" || name === "zstd")) {
+  test(`${name}: data of any size is restored, and its last byte counts against the limit`, async () => {
+    const compression = await loadCompression();
+    for (const size of [1, 16_383, 16_384, 16_385, 100_000, 2 ** 21 - 1, 2 ** 21, 2 ** 21 + 1, 5_000_000]) {
+      const plain = Uint8Array.from({ length: size }, (_, at) => at % 251);
+      const packed = compression.compress(codec, plain);
+      assert.equal(Buffer.compare(compression.decompress(codec, packed, size), plain), 0, `${size} bytes`);
+      if (size > 1) assert.throws(() => compression.decompress(codec, packed, size - 1), { isTooLarge: true });
+    }
+  });
+}
+
+test("gzip: the size in a trailer neither passes if it is wrong nor hides an earlier member", async () => {
+  const compression = await loadCompression();
+  const packed = compression.compress(1, text);
+  const lying = Uint8Array.from(packed).fill(0x7f, -4);
+  assert.throws(() => compression.decompress(1, lying, 2 ** 31), CompressionError);
+  const both = Buffer.concat([packed, compression.compress(1, text.subarray(0, 10))]);
+  assert.equal(compression.decompress(1, both, 2 ** 20).length, text.length + 10);
+  assert.throws(() => compression.decompress(1, both, text.length), { isTooLarge: true });
+});
+
 test("an allocation that is too large throws before it reaches native code", () => {
   requireMemory(100_000_000);
   assert.throws(() => requireMemory(2 ** 47), isOutOfMemory);

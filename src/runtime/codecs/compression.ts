@@ -9,6 +9,7 @@ import {
 import { compressLz4, decompressLoneBlock, decompressLz4 } from "./lz4.js";
 import { isOutOfMemory, requireMemory } from "./out-of-memory.js";
 import { compressSnappy, decompressSnappy } from "./snappy.js";
+import { zlibOptions } from "./zlib-options.js";
 import { createZstd, PortableZstd, type Zstd } from "./zstd.js";
 
 /**
@@ -112,8 +113,7 @@ export class NodeCompression implements Compression {
   }
 
   private decompressUnchecked(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
-    if (codec === 1)
-      return process.getBuiltinModule("node:zlib").gunzipSync(bytes, { maxOutputLength: Math.max(1, maxBytes) });
+    if (codec === 1) return process.getBuiltinModule("node:zlib").gunzipSync(bytes, zlibOptions(1, bytes, maxBytes));
     if (codec === 2)
       return (
         (this.snappyModule()?.uncompressSync(bytes) as Uint8Array | undefined) ?? decompressSnappy(bytes, maxBytes)

@@ -1,4 +1,5 @@
 import type { Zstd as WebAssemblyZstd } from "@hpcc-js/wasm-zstd";
+import { type ZlibOptions, zlibOptions } from "./zlib-options.js";
 import { decompressInJavaScript, decompressInWebAssembly } from "./zstd-decoders.js";
 import { areFramesFinished, rawFrame } from "./zstd-frames.js";
 
@@ -14,7 +15,7 @@ export interface Zstd {
  */
 interface ZlibWithZstd {
   zstdCompressSync?(bytes: Uint8Array, options?: { params?: Record<number, number> }): Uint8Array;
-  zstdDecompressSync?(bytes: Uint8Array, options: { maxOutputLength: number }): Uint8Array;
+  zstdDecompressSync?(bytes: Uint8Array, options: ZlibOptions): Uint8Array;
   constants: { ZSTD_c_compressionLevel?: number };
 }
 
@@ -37,7 +38,7 @@ function builtInZstd(): Zstd | null {
   return {
     compress: (bytes, level) => zstdCompressSync(bytes, level === undefined ? {} : { params: { [levelOf]: level } }),
     decompress(bytes, maxBytes) {
-      const output = zstdDecompressSync(bytes, { maxOutputLength: Math.max(1, maxBytes) });
+      const output = zstdDecompressSync(bytes, zlibOptions(4, bytes, maxBytes));
       // Node 22 returns what it has decoded, but consumers would fail at such a batch.
       if (!areFramesFinished(bytes)) throw new Error("unexpected end of file");
       return output;
