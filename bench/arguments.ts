@@ -16,11 +16,13 @@ export interface BenchArguments {
   readonly gigabytes: number;
   /** Time for which each turn on a warm cluster is measured, in s. */
   readonly seconds: number;
+  /** Whether a warm Apache Kafka syncs every write, and so promises as much as Holdfast with fsync. */
+  readonly kafkaSyncs: boolean;
   readonly json: boolean;
 }
 
 export const USAGE =
-  "usage: npm run bench -- [--rounds 3] [--rows ROW,…] [--engines holdfast,kafka] [--against COMMIT] [--records 100000] [--gigabytes 1] [--seconds 8] [--json]";
+  "usage: npm run bench -- [--rounds 3] [--rows ROW,…] [--engines holdfast,kafka] [--against COMMIT] [--records 100000] [--gigabytes 1] [--seconds 8] [--kafka-syncs] [--json]";
 
 /**
  * Parses the arguments. Returns an error message if they are invalid. If the arguments name no
@@ -39,13 +41,14 @@ export function parseArguments(
     records: 100_000,
     gigabytes: 1,
     seconds: 8,
+    kafkaSyncs: false,
     json: false,
   };
   let areEnginesNamed = false;
   for (let i = 0; i < words.length; i++) {
     const option = words[i];
-    if (option === "--json") {
-      result.json = true;
+    if (option === "--json" || option === "--kafka-syncs") {
+      result[option === "--json" ? "json" : "kafkaSyncs"] = true;
       continue;
     }
     const value = words[++i];

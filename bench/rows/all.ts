@@ -1,4 +1,5 @@
 import { AGED } from "./aged.js";
+import { COMMITS } from "./commits.js";
 import { CONSOLE } from "./console.js";
 import { COORDINATORS } from "./coordinators.js";
 import { CROWDS } from "./crowds.js";
@@ -15,6 +16,7 @@ export const ROWS: Rows = {
   ...STARTS,
   ...FAILURES,
   ...RECORDS,
+  ...COMMITS,
   ...SCALE,
   ...COORDINATORS,
   ...FEATURES,

@@ -27,7 +27,7 @@ const KEYED_P99: WarmFigure = { ...P99, bounds: ["≤ 1.2 × kafka", "≤ 1.2 ×
 const QUIET_P99: WarmFigure = { ...P99, bounds: ["≤ kafka", "≤ kafka"] };
 const STALL: WarmFigure = { ...P50, name: "longest stall", bounds: ["", "≤ 1000"], of: ([first]) => first.stallMs };
 
-/** Rates and latencies of warm clusters. Apache Kafka never syncs, so its figure stands next to each of Holdfast's. */
+/** Rates and latencies of warm clusters. Apache Kafka has one setup, whose figure stands next to each of Holdfast's. */
 export const WARM: Rows = {
   bulk: warmRow("12 partitions", [loads.BULK], [REQUIRED_RATE, CPU]),
   keyed: warmRow("keys, 100 partitions", [loads.KEYED_100], [REQUIRED_RATE, CPU, KEYED_P99]),
@@ -37,6 +37,10 @@ export const WARM: Rows = {
   latency: warmRow("500 records/s", [loads.SINGLE_RECORDS], [P50, P99]),
   quiet: warmRow("quiet beside a producer", [loads.QUIET, loads.KEYED_100], [QUIET_P99, OTHER_RATE]),
   consumer: warmRow("quiet beside a reader", [loads.QUIET, loads.OLD_READER], [QUIET_P99, OTHER_RATE]),
+  "slow-syncs": modelRow("500 records/s", "syncs of 10 ms", loads.SINGLE_RECORDS, [P50, P99, CPU]),
+  "slow-transactions": modelRow("transactions", "syncs of 10 ms", loads.TRANSACTIONS, [P50, P99, RATE]),
+  "few-syncs": modelRow("500 records/s", "500 syncs/s", loads.SINGLE_RECORDS, [P50, P99]),
+  "few-syncs-keyed": modelRow("keys, 100 partitions", "500 syncs/s", loads.KEYED_100, [RATE]),
   events: productionRow("events", [loads.events("none")], [RATE, CPU]),
   lz4: productionRow("lz4", [loads.events("lz4")], [LEVEL_RATE, CPU]),
   zstd: productionRow("zstd", [loads.events("zstd")], [CODEC_RATE, CPU]),
@@ -54,11 +58,26 @@ export const WARM: Rows = {
 
 /** Returns a row on clusters with TLS and logins. Holdfast has fsync and a memory limit of 1 GiB. */
 function productionRow(title: string, rowLoads: readonly loads.Load[], figures: readonly WarmFigure[]): Row {
-  return warmRow(`TLS, ${title}`, rowLoads, figures, true);
+  return warmRow(`TLS, ${title}`, rowLoads, figures, ["fsync"], true);
 }
 
-function warmRow(title: string, rowLoads: readonly loads.Load[], figures: readonly WarmFigure[], secure = false): Row {
-  const setups: readonly SetupName[] = secure ? ["fsync"] : ["unsynced", "fsync"];
+/** Returns a row on brokers with a model disk, which Apache Kafka cannot have. */
+function modelRow(title: string, setup: SetupName, load: loads.Load, figures: readonly WarmFigure[]): Row {
+  const row = warmRow(title, [load], figures, [setup]);
+  return {
+    ...row,
+    isOnDemand: true,
+    measure: async (engine, settings) => (engine === "kafka" ? {} : row.measure(engine, settings)),
+  };
+}
+
+function warmRow(
+  title: string,
+  rowLoads: readonly loads.Load[],
+  figures: readonly WarmFigure[],
+  setups: readonly SetupName[] = ["unsynced", "fsync"],
+  secure = false,
+): Row {
   const nameOf = (setup: SetupName, { name }: WarmFigure): string => `${title}, ${setup}: ${name}`;
   const collect = async (outcomesOf: (setup: SetupName) => Promise<Outcome[]>): Promise<Record<string, number>> => {
     const values: Record<string, number> = {};
@@ -81,7 +100,8 @@ function warmRow(title: string, rowLoads: readonly loads.Load[], figures: readon
     measureBuild,
     measure(engine, settings) {
       if (engine === "holdfast") return measureBuild(THIS_TREE.root, settings);
-      const outcomes = runWarm("kafka", THIS_TREE.root, rowLoads, settings.seconds, secure);
+      const setup = settings.kafkaSyncs ? "synced kafka" : "kafka";
+      const outcomes = runWarm(setup, THIS_TREE.root, rowLoads, settings.seconds, secure);
       return collect(() => outcomes);
     },
   };

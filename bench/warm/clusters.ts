@@ -4,13 +4,15 @@ import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { performance } from "../../src/runtime/time/real-time.js";
 import { stopJvm } from "./clients.js";
 import { events, JAVA, KEYED_1000, type Load, SERVICES, SHARE_GROUP, SINGLE_RECORDS, TRANSACTIONS } from "./loads.js";
-import { type SetupName, startSetup } from "./setups.js";
+import { engineOf, MODEL_DISKS, type SetupName, startSetup } from "./setups.js";
 import { type Outcome, runTurn } from "./turn.js";
 import { warmUp } from "./warm-up.js";
 
 /** These loads spend the most time in code that must be compiled. */
 const WARM_UP_LOADS = [JAVA, KEYED_1000, SINGLE_RECORDS];
 const SECURE_WARM_UP_LOADS = [events("lz4"), SERVICES, TRANSACTIONS, SHARE_GROUP];
+/** Loads that sync many files would mostly wait for a model disk. */
+const MODEL_WARM_UP_LOADS = [SINGLE_RECORDS, TRANSACTIONS];
 /** Apache Kafka's cost falls for about this long, and in steps that noise can hide for several passes. */
 const KAFKA_WARM_UP_MS = 7 * 60_000;
 const TMPFS_MAGIC = 0x01021994;
@@ -38,10 +40,11 @@ async function startWarm(setup: SetupName, root: string, seconds: number, secure
     throw new Error(`${tmpdir()} is in memory; set TMPDIR to a folder on the disk to measure`);
   const cluster = await startSetup(setup, root, secure);
   running.push(cluster);
-  const earliestEndMs = performance.now() + (setup === "kafka" ? KAFKA_WARM_UP_MS : 0);
+  const earliestEndMs = performance.now() + (engineOf(setup) === "kafka" ? KAFKA_WARM_UP_MS : 0);
+  const plainLoads = setup in MODEL_DISKS ? MODEL_WARM_UP_LOADS : WARM_UP_LOADS;
   const runPass = async (pass: number): Promise<number> => {
     const costs: number[] = [];
-    for (const load of secure ? SECURE_WARM_UP_LOADS : WARM_UP_LOADS)
+    for (const load of secure ? SECURE_WARM_UP_LOADS : plainLoads)
       costs.push((await runTurn(cluster, [load], seconds))[0].cpuMicros);
     const text = costs.map((cost) => cost.toFixed(1)).join(" · ");
     process.stderr.write(`  warm-up ${pass}, ${setup}: ${text} µs per record\n`);
