@@ -18,7 +18,7 @@ const SUBJECTS = {
   "Retention, compaction and the undo": [38, 51, 70, 71, 76, 77, 93],
   "Backups and tiered storage": [41, 47, 48, 52, 53, 54, 61, 98, 99],
   "Topics, groups and dead letters": [6, 26, 30, 33, 68, 79],
-  "Memory and speed": [25, 28, 89, 94, 106],
+  "Memory and speed": [25, 28, 89, 94, 106, 109],
   Security: [31, 32, 40, 100, 101],
   Schemas: [17, 45, 46, 63, 64],
   "Operations and health": [42, 57, 58, 90, 102, 103],
