@@ -61,7 +61,7 @@ export async function createBackup(
   try {
     const source = options.source ?? new Cutter(admin);
     const cut = await source.take();
-    const unused = { kind: "unused", nowMs: cut.earliestMs } as const;
+    const unused = { kind: "unused", nowMs: cut.earliestMs, takenAt: cut.takenAt } as const;
     // A backup that is refused must not claim the store for its cluster.
     requireRestorable(cut.image);
     const { keep } = options;

@@ -24,15 +24,19 @@ export type RemovalReason = {
   readonly isFull?: boolean;
   /** The backups that the caller has already removed, while the place was too full to record that. */
   readonly unrecorded?: readonly number[];
-} /** `--keep` allows it. */ & (
+  /** The brokers' time. The day of grace begins then, because `nowMs` may come from a clock that is behind. */
+  readonly takenAt?: number;
+} & Occasion;
+
+type Occasion =
+  /** `--keep` allows it. */
   | { readonly kind: "rotation"; readonly keep: number; readonly nowMs: number }
   /** `--keep-for` allows it. */
   | { readonly kind: "expiry"; readonly keepMs: number; readonly nowMs: number }
   /** The user has named the backup, and gets all unused space back immediately. */
   | { readonly kind: "request"; readonly id: number }
   /** No backup needs the objects. */
-  | { readonly kind: "unused"; readonly nowMs: number }
-);
+  | { readonly kind: "unused"; readonly nowMs: number };
 
 export interface Removal {
   readonly reason: RemovalReason["kind"];
@@ -143,7 +147,8 @@ export class RepositoryWriter {
     if (backups.length > 0) {
       assert(reason.kind === "request" || remaining.length > 0, "only a request may remove the last backup");
       await this.requireLatest();
-      if (Number.isFinite(graceFromMs) && !(await fits(this.retire(backups, unused, graceFromMs, spared))))
+      const retiredMs = Math.max(graceFromMs, reason.takenAt ?? 0);
+      if (Number.isFinite(retiredMs) && !(await fits(this.retire(backups, unused, retiredMs, spared))))
         return this.remove({ ...reason, isFull: true });
       isRecorded = await fits(this.record(remaining));
       await store.remove(backups.map(manifestName));

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { CutSource } from "../admin/backup/cut.js";
+import type { Cut, CutSource } from "../admin/backup/cut.js";
 import { counted, formatBytes } from "../core/base/text.js";
 import { Failure } from "../runtime/failure.js";
 import { type Removal, RepositoryWriter, removeReserve } from "./repository-writer.js";
@@ -44,10 +44,10 @@ export class Room {
     }
   }
 
-  /** Removes the moments that `--keep-for` gives up at `nowMs`, and the objects that nothing needs. */
-  async removeExpired(nowMs: number, isFull = false): Promise<void> {
+  /** Removes the moments that `--keep-for` gives up at a cut, and the objects that nothing needs. */
+  async removeExpired({ earliestMs: nowMs, takenAt }: Cut, isFull = false): Promise<void> {
     const { store, keepMs, service } = this.options;
-    const reason = { kind: "expiry", keepMs, nowMs, isFull, unrecorded: this.unrecorded } as const;
+    const reason = { kind: "expiry", keepMs, nowMs, takenAt, isFull, unrecorded: this.unrecorded } as const;
     const removal = await RepositoryWriter.locked(store, this.clusterId, (writer) => writer.remove(reason));
     const { backups, kept, bytes } = removal;
     this.unrecorded = removal.isUnrecorded ? [...this.unrecorded, ...backups] : [];
@@ -64,8 +64,8 @@ export class Room {
     if (service.monotonicMs() < this.freeingDueMs) return;
     this.freeingDueMs = service.monotonicMs() + FREEING_MS;
     try {
-      const { clusterId, earliestMs } = await source.take();
-      if (clusterId === this.clusterId) await this.removeExpired(earliestMs, true);
+      const cut = await source.take();
+      if (cut.clusterId === this.clusterId) await this.removeExpired(cut, true);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       service.warn("room", error);

@@ -4,6 +4,8 @@ import { Admin } from "../../src/admin/admin.js";
 import { type BackupReport, reportBackup } from "../../src/admin/backup/backup-report.js";
 import { alterConfigs, parseResource } from "../../src/admin/configs.js";
 import { clusterStatus } from "../../src/admin/status.js";
+import { Backup } from "../../src/backup/backup.js";
+import { createBackup } from "../../src/backup/create.js";
 import { MomentAge } from "../../src/backup/rounds/moment-age.js";
 import { momentText, type Round } from "../../src/backup/rounds/round.js";
 import { lastReportOf } from "../../src/backup/standby/standby.js";
@@ -121,6 +123,18 @@ for (const hours of [-2, 2]) {
     });
   });
 }
+
+test("a writer whose clock is behind does not shorten the day for which a restore can go on reading", async () => {
+  const rounds = await RoundsScene.start();
+  const { scene, store } = rounds;
+  await scene.backUp();
+  const reading = await Backup.open(store);
+  await scene.send("orders", 1);
+  const late = await withClock(rounds, () => -48 * HOUR_MS);
+  await rounds.do(() => createBackup(late, store, { keep: 1 }));
+  await scene.backUp();
+  assert.deepEqual([await scene.intact(), await reading.verify()], [[3], []]);
+});
 
 test("a standby's age grows although its last moment is dated in the future", () => {
   let nowMs = 10 * HOUR_MS;

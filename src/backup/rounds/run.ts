@@ -212,7 +212,7 @@ class Run {
 
   private async tidy(): Promise<void> {
     const { cut } = this.writer;
-    if (cut !== null) await this.room.removeExpired(cut.earliestMs);
+    if (cut !== null) await this.room.removeExpired(cut);
     if (!this.options.service.isStopping) await this.audit.checkEarlier();
   }
 }
