@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { simulatorArguments } from "./seeds.mjs";
 
 /**
- * `search` is a part of `.ci/full`, whose seeds stand for whole rounds, or `SIMULATOR`.
+ * `search` is a part of `.ci/full`, whose seeds stand for whole rounds, or one of `BATCHES`.
  * @typedef {{ search: string, commit: string, options?: string }} Origin
  * @typedef {Origin & { kind: "searched", from: number, count: number, seconds: number }} Searched
  * @typedef {Origin & { kind: "failed", seed: number, detail: string }} Failed
@@ -23,6 +23,12 @@ export const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const CHECKED_PATHS = [".", ":!.ci/results.json", ":!.ci/searches.jsonl", ":!docs", ":!*.md"];
 const LEDGER = join(ROOT, ".ci", "searches.jsonl");
 const SIMULATOR = "simulator";
+const BACKUPS = "backup-search";
+/** The searches of `npm run sim`, which record single seeds, and the part that runs each. */
+const BATCHES = new Map([
+  [SIMULATOR, "seeds"],
+  [BACKUPS, "backups"],
+]);
 const MAX_DETAIL = 300;
 
 /** @type {(...args: string[]) => string} */
@@ -68,8 +74,9 @@ export function openFailures() {
   }
   return [...open.values()].map((failure) => {
     const { search, seed, options = "" } = failure;
-    return search === SIMULATOR
-      ? { ...failure, part: "seeds", repeat: `npm run sim -- --seed ${seed} ${options}`.trim() }
+    const part = BATCHES.get(search);
+    return part !== undefined
+      ? { ...failure, part, repeat: `npm run sim -- --seed ${seed} ${options}`.trim() }
       : { ...failure, part: search, repeat: `HOLDFAST_TEST_SEED=${seed} .ci/full ${search}` };
   });
 }
@@ -112,7 +119,8 @@ export function recordRound([search, commit, detail, ...figures]) {
   const startMs = Date.now() - (seconds + 1) * 1000;
   // The simulator records its own failing seeds, unless it hangs.
   const isRecorded =
-    search === "seeds" && entries().some(({ kind, date }) => kind === "failed" && Date.parse(date) >= startMs);
+    [...BATCHES.values()].includes(search) &&
+    entries().some(({ kind, date }) => kind === "failed" && Date.parse(date) >= startMs);
   if (exitCode !== 0 && !isRecorded)
     append({ kind: "failed", search, commit, seed, detail: detail.slice(0, MAX_DETAIL) });
 }
@@ -125,7 +133,7 @@ export function recordRound([search, commit, detail, ...figures]) {
 export async function recordBatch(words) {
   const from = Number(words[words.indexOf("--from") + 1]);
   const options = words.filter((word) => /^--(?!from$|seeds$|keep-going$)/.test(word)).join(" ");
-  const origin = { search: SIMULATOR, commit: currentCommit(), options };
+  const origin = { search: words.includes("--backups") ? BACKUPS : SIMULATOR, commit: currentCommit(), options };
   const startMs = Date.now();
   const child = spawn(process.execPath, simulatorArguments(words), { cwd: ROOT, stdio: ["ignore", "pipe", "inherit"] });
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill());

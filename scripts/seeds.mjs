@@ -5,9 +5,9 @@ import { join } from "node:path";
 /** Orders the long files, and starts the searches of `.ci/full`. It is higher than all fixed seeds. */
 export const DRAWN_SEED = Number(process.env.HOLDFAST_TEST_SEED || randomInt(1e6, 1e9));
 
-/** Returns the command that runs `count` of the simulator's seeds, starting at `from`. */
-export function seedBatch(from, count, isRecorded = false) {
-  const options = ["--from", String(from), "--seeds", String(count)];
+/** Returns the command that runs `count` of the simulator's seeds, starting at `from`. `more` has further options. */
+export function seedBatch(from, count, isRecorded = false, more = []) {
+  const options = [...more, "--from", String(from), "--seeds", String(count)];
   const repeat = `npm run sim -- ${options.join(" ")}`;
   const args = simulatorArguments(isRecorded ? [...options, "--record"] : options);
   return { name: `seeds ${from} to ${from + count - 1}`, args, count, repeat };
@@ -17,5 +17,6 @@ export function seedBatch(from, count, isRecorded = false) {
 export function simulatorArguments(options) {
   if (options.includes("--record"))
     return [join("scripts", "parts.mjs"), "simulate", ...options.filter((word) => word !== "--record")];
-  return ["--single-threaded-gc", join("dist", "src", "cli", "sim.js"), ...options];
+  const program = options.includes("--backups") ? "test/sim/backup-search/main.js" : "src/cli/sim.js";
+  return ["--single-threaded-gc", join("dist", program), ...options];
 }

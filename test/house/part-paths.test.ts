@@ -30,6 +30,7 @@ const PROGRAMS: [RegExp, string[], string[]][] = [
   [/round proof |search volumes/, ["proof/main.ts"], ["bundles"]],
   [/^run bench /, ["bench/main.ts"], ["bundles", "pages"]],
   [/ full-seeds/, ["src/cli/sim.ts"], []],
+  [/ full-backups/, ["test/sim/backup-search/main.ts"], []],
   [/deletion-coverage/, ["src/cli/sim.ts", ...files.filter((file) => file.startsWith("test/sim/"))], []],
   [
     / mutants/,

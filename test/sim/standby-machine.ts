@@ -10,6 +10,7 @@ import { loadLogNow } from "../../src/core/storage/loading/log-loader.js";
 import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG } from "../../src/core/storage/log-config.js";
 import { LogContext } from "../../src/core/storage/log-context.js";
 import { TestPorts } from "../../src/core/storage/testing/ports.js";
+import type { Directory } from "../../src/sim/disk/directory.js";
 import { SimDisk } from "../../src/sim/disk/sim-disk.js";
 import { Machine } from "../../src/sim/kernel/machine.js";
 import { Simulation } from "../../src/sim/kernel/simulation.js";
@@ -19,7 +20,7 @@ const CHANGES = /^(write|sync|truncate|rename|remove|make)/;
 
 export class Crash extends Error {}
 
-/** The machine of standby node 1, with two log directories on a simulated disk. */
+/** The machine of a standby node, with two log directories on a simulated disk. */
 export class StandbyMachine {
   /** Number of changes to the disk so far, and the number at which the process dies. */
   changes = 0;
@@ -28,7 +29,7 @@ export class StandbyMachine {
   private readonly simulation: Simulation;
   private readonly disk: SimDisk;
 
-  constructor(rounds: RoundStore, seed = 1) {
+  constructor(rounds: RoundStore, seed = 1, nodeId = 1) {
     this.simulation = new Simulation(seed);
     const machine = new Machine("standby", "10.0.0.1", 0, 1, 0);
     const behaviour = { readUs: 1, writeUs: 1, syncUs: 1, capacityBytes: 1 << 30, failOneOf: 0, frozenUntilUs: 0 };
@@ -36,14 +37,19 @@ export class StandbyMachine {
     const port = this.disk.portFor(this.simulation.startProcess(machine, "standby"));
     for (const path of LOG_DIRS) port.makeDirectory(path);
     port.syncDirectorySync("/");
-    const layout = { nodeId: 1, savedId: 1, logDirs: LOG_DIRS, metadataLogDir: LOG_DIRS[0] };
-    const ports = { ...new TestPorts(), disk: this.watched(port) };
+    const layout = { nodeId, savedId: nodeId, logDirs: LOG_DIRS, metadataLogDir: LOG_DIRS[0] };
+    // Each node draws other ids for its directories.
+    const ports = { ...new TestPorts(undefined, undefined, nodeId), disk: this.watched(port) };
     this.site = { ports, layout, isBroker: true, rounds, restrict: () => undefined };
   }
 
   restart(losesPower: boolean): void {
     if (losesPower) this.disk.losePower();
     this.crashAt = Number.POSITIVE_INFINITY;
+  }
+
+  copyFiles(): Directory {
+    return this.disk.copyFiles();
   }
 
   /** Describes all that a broker would serve. Asserts that it could start without rebuilding anything. */

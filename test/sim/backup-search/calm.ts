@@ -1,0 +1,71 @@
+// What must happen once all faults have healed.
+import { Failure } from "../../../src/runtime/failure.js";
+import { judgeErasure } from "./claims.js";
+import { readLog } from "./contents.js";
+import type { Sites } from "./sites.js";
+import { enforce, type Program, Violation } from "./world.js";
+
+/** Time within which a backup must work again: a lease, a report's interval, and the pauses between bases, in ms. */
+const RECOVERY_MS = 300_000;
+const BASE_INTERVAL_MS = 5000;
+const DAY_MS = 86_400_000;
+
+/** Waits until each place has a new complete moment that can be restored. */
+export async function requireRecovery({ world, destinations }: Sites, operator: Program): Promise<void> {
+  const sinceMs = world.trueMs;
+  for (const { place, inspector } of destinations) {
+    if (!(await operator.waitFor(() => inspector.goodMs > sinceMs, RECOVERY_MS)))
+      throw new Violation(`${place.name} has no new moment to restore, although nothing is broken.`);
+  }
+}
+
+/** Requires that what compaction has erased is in no later base, and in no object once the earlier ones have expired. */
+export async function requireErasure(sites: Sites, operator: Program): Promise<void> {
+  const { world, plan } = sites;
+  const [{ place, writer, inspector }] = sites.destinations;
+  const awaitBases = async (): Promise<void> => {
+    const count = inspector.bases.size + 2;
+    if (!(await operator.waitFor(() => inspector.bases.size >= count, RECOVERY_MS)))
+      throw new Violation(`${place.name} gets no new bases, although nothing is broken.`);
+  };
+  for (const each of sites.writers) each.kill();
+  sites.baseIntervalMs = BASE_INTERVAL_MS;
+  writer.start();
+  await operator.runtime.pause(world.random.pick([2000, 25_000]));
+  const erased = await erasedValues(sites, operator);
+  world.tell(`A consumer finds that ${erased.size} values are erased.`);
+  await awaitBases();
+  // Another replica may have become the leader, and have been cleaned less.
+  const stillErased = await erasedValues(sites, operator);
+  for (const value of erased) if (!stillErased.has(value)) erased.delete(value);
+  const contents = await inspector.restore({}, true);
+  if (contents !== null) enforce(`restore ${place.name}`, judgeErasure(contents, erased));
+  if (plan.keepMs > 10_000) return;
+  await operator.runtime.pause(plan.keepMs);
+  await awaitBases();
+  world.tell("Everything is switched off for a day.");
+  for (const unit of [writer, ...sites.standbys.map(({ follower }) => follower)]) unit.kill();
+  sites.killMain();
+  await operator.runtime.pause(DAY_MS);
+  sites.startMain();
+  for (const unit of [writer, ...sites.standbys.map(({ follower }) => follower)]) unit.start();
+  await awaitBases();
+  if (writer.program?.notes.some((text) => /\bkept\b|nothing is removed/.test(text))) return;
+  for (const [name, bytes] of place.contents.objects) {
+    const value = [...erased].find((each) => Buffer.from(bytes.buffer).includes(each));
+    if (value !== undefined)
+      throw new Violation(`${name} still has the erased value ${value}, and \`run\` has not said why.`);
+  }
+}
+
+/** Returns the values of the compacted topic that were acknowledged, and that a consumer no longer gets. */
+async function erasedValues(sites: Sites, operator: Program): Promise<Set<string>> {
+  const log = sites.told.logs().find(({ topic }) => topic === "users");
+  const written = sites.told.current("record").filter(({ topic }) => topic === "users");
+  const erased = new Set(written.flatMap(({ value }) => value ?? []));
+  const isRead = await sites.command(operator, async (client) => {
+    if (log === undefined) throw new Failure("There is no compacted topic.");
+    for (const { value } of (await readLog(client, log)).records) erased.delete(value ?? "");
+  });
+  return isRead ? erased : new Set();
+}

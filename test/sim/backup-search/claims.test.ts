@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  judgeAge,
+  judgeChoice,
+  judgeClusterIds,
+  judgeErasure,
+  judgeMissingBrokers,
+  judgeRefusal,
+  judgeTime,
+} from "./claims.js";
+
+test("a moment's time is one at which it was taken", () => {
+  const window = { fromMs: 10_000, toMs: 12_000 };
+  assert.equal(judgeTime(11_000, window), null);
+  for (const takenAt of [9000, 13_000]) assert.match(judgeTime(takenAt, window) ?? "", /but it was taken between/);
+});
+
+test("a time selects the last moment up to it, and a listed time its own moment", () => {
+  const owed = [
+    { round: 1, takenAt: 100 },
+    { round: 2, takenAt: 200 },
+    { round: 4, takenAt: 50 },
+  ];
+  const ascending = owed.slice(0, 2);
+  assert.equal(judgeChoice(199, owed[0], ascending), null);
+  assert.equal(judgeChoice(300, { round: 3, takenAt: 250 }, ascending), null);
+  assert.equal(judgeChoice(300, { round: 0, takenAt: 250 }, ascending), null);
+  assert.match(judgeChoice(199, owed[1], ascending) ?? "", /which is later/);
+  assert.match(judgeChoice(300, owed[0], ascending) ?? "", /of round 1 instead of .* of round 2/);
+  assert.match(judgeChoice(300, { round: 0, takenAt: 150 }, ascending) ?? "", /instead of .* of round 2/);
+  assert.match(judgeChoice(200, owed[2], owed) ?? "", /of round 4 instead of .* of round 2/);
+});
+
+test("a command may fail only with the name of an object that is really lost", () => {
+  const lost = new Set(["chains/000002"]);
+  assert.equal(judgeRefusal("chains/000002 is missing.", lost), null);
+  for (const message of ["chains/000001 is missing.", "There is no complete moment."])
+    assert.match(judgeRefusal(message, lost) ?? "", /without naming a lost object/);
+});
+
+test("the age may be too old, but neither unknown nor younger than that of any place", () => {
+  const goodMs = new Map([
+    ["local", 99_000],
+    ["offsite", 40_000],
+  ]);
+  for (const ageMs of [60_000, 90_000]) assert.equal(judgeAge(ageMs, 100_000, goodMs), null);
+  assert.match(judgeAge(1000, 100_000, goodMs) ?? "", /it is 1 s, but offsite has had no moment to restore for 60 s/);
+  assert.match(judgeAge(null, 100_000, goodMs) ?? "", /unknown/);
+});
+
+test("an erased value is rejected, even in an aborted transaction", () => {
+  const records = [{ offset: 0, key: "alice", value: "address", state: "aborted" as const }];
+  const contents = { logs: [{ topic: "users", topicId: "A", partition: 0, records }], positions: [] };
+  assert.equal(judgeErasure(contents, new Set(["other"])), null);
+  assert.match(judgeErasure(contents, new Set(["address"])) ?? "", /alice=address/);
+});
+
+test("promoted nodes have one cluster id, and a broker without a standby is named", () => {
+  const ids = new Map([
+    [1, "A"],
+    [2, "A"],
+  ]);
+  assert.equal(judgeClusterIds(ids), null);
+  assert.match(judgeClusterIds(ids.set(3, "B")) ?? "", /2 has A, 3 has B/);
+  assert.equal(judgeMissingBrokers([3], ["The cluster needs the brokers 1, 2 and 3."]), null);
+  assert.match(
+    judgeMissingBrokers([3], ["It needs the brokers 1 and 32, for 3 topics."]) ?? "",
+    /broker 3 has no standby/,
+  );
+});

@@ -1,0 +1,134 @@
+import { flawOf } from "../../../src/admin/backup/manifest.js";
+import { manifestName, Repository } from "../../../src/backup/repository.js";
+import { type Choice, openChosen } from "../../../src/backup/rounds/choice.js";
+import { momentText, type Round, roundName } from "../../../src/backup/rounds/round.js";
+import { Timeline } from "../../../src/backup/rounds/timeline.js";
+import { verifyTimeline } from "../../../src/backup/rounds/verification.js";
+import { Failure } from "../../../src/runtime/failure.js";
+import { judgeChoice, judgeRefusal, judgeTime, type Named, SLACK_MS } from "./claims.js";
+import { contentsOfBackup } from "./contents.js";
+import { type Contents, judgeContents, type Window } from "./judge.js";
+import type { Origin, Place } from "./place.js";
+import type { Told } from "./told.js";
+import { enforce, orFailure, type World } from "./world.js";
+
+/** A complete moment that a writer has announced. */
+interface Announced extends Named {
+  readonly base: number;
+  readonly window: Window;
+  readonly origin: Origin | undefined;
+}
+
+/** Restores the moments of one place while time stands still, and hands them to the judge. */
+export class Inspector {
+  readonly place: Place;
+  /** The latest true time of a complete moment that could be restored when it was announced. */
+  goodMs = 0;
+  /** The bases of the announced moments, oldest first. */
+  readonly bases = new Set<number>();
+  /** The bases that the operator has removed. */
+  readonly removed = new Set<number>();
+  /** Whether some clock can tell the writers the true time. */
+  hasTrueTimes = true;
+  restores = 0;
+  private readonly world: World;
+  private readonly told: Told;
+  private readonly keepMs: number;
+  private readonly announced: Announced[] = [];
+
+  constructor(world: World, told: Told, place: Place, keepMs: number) {
+    this.world = world;
+    this.told = told;
+    this.place = place;
+    this.keepMs = keepMs;
+  }
+
+  async timeline(): Promise<Timeline> {
+    return Timeline.read(await Repository.open(this.place.contents));
+  }
+
+  /** Returns the complete moments that no rotation may have removed yet. */
+  owed(): Announced[] {
+    const { contents, origins } = this.place;
+    const own = this.announced.filter(({ round, origin }) => origins.get(roundName(round)) === origin);
+    // Nothing can show that the newest rounds are lost.
+    const newest = own.findLastIndex(({ round }) => contents.objects.has(roundName(round)));
+    return own
+      .slice(0, newest + 1)
+      .filter(({ base, window }) => !this.removed.has(base) && window.fromMs >= this.world.trueMs - this.keepMs);
+  }
+
+  async onAnnounced({ number: round, takenAt, flaw, chain: { base } }: Round): Promise<void> {
+    const window = this.windowOf({ round, takenAt });
+    this.bases.add(base);
+    if (flaw === null)
+      this.announced.push({ round, takenAt, base, window, origin: this.place.origins.get(roundName(round)) });
+    const restored = await this.restore({ at: takenAt, allowIncomplete: flaw !== null }, true);
+    if (flaw === null && restored !== null) this.goodMs = Math.max(this.goodMs, window.toMs);
+  }
+
+  /** Restores the newest moment, both ends of each listed period, and times in between. */
+  async audit(): Promise<void> {
+    const { random } = this.world;
+    const timeline = await orFailure(this.timeline());
+    if (timeline instanceof Failure) return this.requireName("The list", timeline);
+    const failed: number[] = [];
+    for (const { from, to, isComplete } of timeline.spans) {
+      for (const at of new Set([from, this.hasTrueTimes ? random.between(from, to) : to, to]))
+        if ((await this.restore({ at, allowIncomplete: !isComplete }, true, timeline)) === null) failed.push(at);
+    }
+    const owed = this.owed();
+    for (const { takenAt } of random.shuffle([...owed]).slice(0, 3))
+      await this.restore({ at: takenAt + (this.hasTrueTimes ? random.pick([0, 500]) : 0) }, true, timeline);
+    await this.restore({}, owed.length > 0, timeline);
+    const problems = await verifyTimeline(timeline, () => undefined);
+    for (const problem of problems) enforce(`verify ${this.place.name}`, judgeRefusal(problem, this.place.lost));
+    if (problems.length === 0 && failed.length > 0)
+      enforce(`verify ${this.place.name}`, `it passes, but ${momentText(failed[0])} cannot be restored`);
+  }
+
+  /** Returns what a choice restores; null if that fails for a good reason. */
+  async restore(choice: Choice, mustExist: boolean, known?: Timeline): Promise<Contents | null> {
+    const subject = `restore ${this.place.name}${choice.at === undefined ? "" : ` --at ${momentText(choice.at)}`}`;
+    const read = async (): Promise<Contents> => {
+      const backup = await openChosen(known ?? (await this.timeline()), choice);
+      const contents = await contentsOfBackup(backup);
+      const { round, manifest } = backup;
+      this.judge(subject, choice, { round, takenAt: manifest.takenAt, id: manifest.id }, contents, flawOf(manifest));
+      return contents;
+    };
+    this.restores++;
+    const result = await orFailure(read());
+    if (!(result instanceof Failure)) return result;
+    if (mustExist) this.requireName(subject, result);
+    return null;
+  }
+
+  judge(
+    subject: string,
+    { at }: Choice,
+    moment: Named & { id?: number },
+    contents: Contents,
+    flaw: string | null,
+    owed = this.owed(),
+  ): void {
+    // Wrong times have no order, so each can only select its own moment.
+    const known = this.hasTrueTimes || at === undefined ? owed : owed.filter(({ takenAt }) => takenAt === at);
+    enforce(subject, judgeChoice(at ?? Number.POSITIVE_INFINITY, moment, known));
+    const what = `${subject} (${moment.round > 0 ? `round ${moment.round}` : `backup ${moment.id}`})`;
+    enforce(what, judgeContents(this.told.facts, contents, this.windowOf(moment), flaw === null));
+  }
+
+  requireName(subject: string, { message }: Failure): void {
+    enforce(subject, judgeRefusal(message, this.place.lost));
+  }
+
+  private windowOf({ round, takenAt, id = 0 }: Named & { id?: number }): Window {
+    const name = round > 0 ? roundName(round) : manifestName(id);
+    const { startedMs, announcedMs, sentMs: toMs } = this.place.origins.get(name) as Origin;
+    const window = { fromMs: round > 0 ? announcedMs : startedMs, toMs };
+    if (!this.hasTrueTimes) return window;
+    enforce(`${name} in ${this.place.name}`, judgeTime(takenAt, window));
+    return { fromMs: Math.max(window.fromMs, takenAt - SLACK_MS), toMs };
+  }
+}

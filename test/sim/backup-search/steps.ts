@@ -1,0 +1,243 @@
+// The faults and the operator's actions that a seed draws from.
+import { deleteTopicAndWait } from "../../../src/admin/topics/topics.js";
+import { Repository } from "../../../src/backup/repository.js";
+import { removeBackup } from "../../../src/backup/repository-writer.js";
+import { PlaceFull, STAMP } from "../../../src/backup/store.js";
+import { adoptCopy } from "../../../src/core/storage/directories/previous-run.js";
+import { Failure } from "../../../src/runtime/failure.js";
+import type { Sites } from "./sites.js";
+import { factsOf } from "./told.js";
+import { enforce, orFailure, type Program, type Unit } from "./world.js";
+
+const CLOCK_ERRORS_MS = [30_000, 7_200_000, 3 * 86_400_000];
+
+/** Runs the steps, and ends the faults that they leave behind when these are due. */
+export class Steps {
+  private readonly sites: Sites;
+  private readonly operator: Program;
+  private readonly repairs = new Set<() => void>();
+  private rollBack: (() => void) | null = null;
+
+  constructor(sites: Sites, operator: Program) {
+    this.sites = sites;
+    this.operator = operator;
+  }
+
+  /** Returns some kinds of steps. With few kinds in a seed, the same ones meet again and again. */
+  drawKinds(): (() => Promise<void> | void)[] {
+    const all = [
+      this.killWriter,
+      this.stopWriter,
+      this.startRival,
+      this.setClock,
+      this.killBroker,
+      this.killBroker,
+      this.addBroker,
+      this.loseObjects,
+      this.slowDown,
+      this.failRequests,
+      this.fillPlace,
+      this.deleteRecords,
+      this.createOrDeleteTopic,
+      this.copyOrRollBack,
+      this.rest,
+      ...(this.sites.plan.hasStandby ? [this.killFollower] : []),
+    ];
+    const { random } = this.sites.world;
+    return random
+      .shuffle(all)
+      .slice(0, random.between(3, 8))
+      .map((step) => step.bind(this));
+  }
+
+  /** Ends all faults now. */
+  heal(): void {
+    for (const repair of this.repairs) repair();
+    this.repairs.clear();
+  }
+
+  /** Forgets the repairs, so that what is down stays down. */
+  abandon(): void {
+    this.repairs.clear();
+  }
+
+  private fault(text: string, seconds: readonly number[], repair: () => void): void {
+    const { world } = this.sites;
+    const duration = world.random.pick(seconds);
+    world.tell(`${text} for ${duration} s.`);
+    const own = (): void => repair();
+    this.repairs.add(own);
+    this.operator.runtime.later(duration * 1000, () => this.repairs.delete(own) && own());
+  }
+
+  private anyDestination(): Sites["destinations"][number] {
+    return this.sites.world.random.pick(this.sites.destinations);
+  }
+
+  private kill(unit: Unit, seconds: readonly number[]): void {
+    unit.kill();
+    this.fault(`\`${unit.machine.name}\` is killed`, seconds, () => unit.start());
+  }
+
+  private killWriter(): void {
+    this.kill(this.anyDestination().writer, [1, 8, 80]);
+  }
+
+  private async stopWriter(): Promise<void> {
+    const { writer } = this.anyDestination();
+    writer.stop();
+    this.sites.world.tell(`\`${writer.machine.name}\` gets SIGTERM.`);
+    await this.operator.waitFor(() => writer.program === null, 5000);
+    this.kill(writer, [1, 8]);
+  }
+
+  private startRival(): void {
+    const { rival } = this.sites;
+    rival.start();
+    this.fault("A second writer uses the first place", [5, 20], () => rival.kill());
+  }
+
+  private killFollower(): void {
+    const { world, standbys } = this.sites;
+    const standby = world.random.pick(standbys);
+    if (world.random.chance(0.5)) standby.crashSoon();
+    else this.kill(standby.follower, [1, 20, 80]);
+  }
+
+  private setClock(): void {
+    const { world, writers, standbys, plan, destinations } = this.sites;
+    const { random } = world;
+    const unit = random.chance(0.8)
+      ? this.anyDestination().writer
+      : random.pick([...writers, ...standbys.map(({ follower }) => follower)]);
+    const errorMs = random.pick(CLOCK_ERRORS_MS) * random.pick([1, -1]);
+    unit.machine.wallOffsetMs = errorMs;
+    // Another Kafka tells nobody its time.
+    for (const { inspector } of destinations) inspector.hasTrueTimes &&= !plan.isForeign;
+    const text = `The clock of \`${unit.machine.name}\` is ${Math.abs(errorMs) / 1000} s ${errorMs > 0 ? "ahead" : "behind"}`;
+    this.fault(text, [3, 20, 200], () => (unit.machine.wallOffsetMs = 0));
+    if (unit.program !== null && unit !== this.sites.rival && random.chance(0.5)) this.kill(unit, [1]);
+  }
+
+  private killBroker(): void {
+    const { world } = this.sites;
+    if (world.running().length === 0) return;
+    const id = world.random.pick(world.running());
+    world.kill(id);
+    this.fault(`Broker ${id} is killed`, [1, 15, 35], () => world.running().includes(id) || world.start(id));
+  }
+
+  private async addBroker(): Promise<void> {
+    const { sites, operator } = this;
+    const { world, brokers, plan } = sites;
+    const id = plan.brokers + 1;
+    if (brokers.includes(id)) return;
+    const isFollowed = plan.hasStandby && !plan.isForeign && world.random.chance(0.6);
+    world.tell(`Broker ${id} joins${isFollowed ? ", and gets a standby" : ""}.`);
+    brokers.push(id);
+    world.start(id);
+    await operator.runtime.pause(2000);
+    await sites.command(operator, (client) => sites.createTopic(client, "invoices", 1, false));
+    if (isFollowed) sites.addStandby(id);
+  }
+
+  private loseObjects(): void {
+    const { random } = this.sites.world;
+    const { place } = this.anyDestination();
+    const prefix = random.pick(["objects/", "objects/", "backups/", "rounds/", "rounds/", "chains/", ""]);
+    const names = [...place.contents.objects.keys()].filter((name) => name.startsWith(prefix) && name !== STAMP);
+    const isWholeFolder = /objects|backups/.test(prefix) && random.chance(0.3);
+    const lost = isWholeFolder ? names : random.shuffle(names.slice(-random.pick([1, 4, 100]))).slice(0, 1);
+    for (const name of lost) place.lose(name);
+    this.sites.world.tell(`${place.name} loses ${isWholeFolder ? `all in ${prefix}` : (lost[0] ?? "nothing")}.`);
+  }
+
+  private slowDown(): void {
+    const { place } = this.anyDestination();
+    place.slowMs = this.sites.world.random.pick([2000, 15_000]);
+    this.fault(`Writes to ${place.name} take up to ${place.slowMs / 1000} s`, [10, 30], () => (place.slowMs = 0));
+  }
+
+  private failRequests(): void {
+    const { place } = this.anyDestination();
+    place.errorRate = this.sites.world.random.pick([0.1, 0.3, 1]);
+    this.fault(`${100 * place.errorRate}% of the requests to ${place.name} fail`, [5, 30], () => (place.errorRate = 0));
+  }
+
+  /** The operator then frees the place, which must work unless another fault is in the way. */
+  private async fillPlace(): Promise<void> {
+    const { operator, sites } = this;
+    const { place, inspector } = this.anyDestination();
+    place.capacityBytes = place.usedBytes + sites.world.random.pick([0, 0, 3000]);
+    this.fault(`${place.name} is full`, [10, 40], () => (place.capacityBytes = Number.POSITIVE_INFINITY));
+    await operator.runtime.pause(6000);
+    const ids = await (await Repository.open(place.contents)).ids();
+    const [id] = ids;
+    if (!ids.some((each) => each > id && inspector.bases.has(each)) || sites.world.random.chance(0.5)) return;
+    sites.world.tell(`The operator removes backup ${id} from ${place.name}.`);
+    inspector.removed.add(id);
+    const result = await orFailure(Repository.open(place.openFor(operator)).then((each) => removeBackup(each, id)));
+    if (!(result instanceof Failure)) return;
+    operator.say(result.message);
+    if (result instanceof PlaceFull) enforce(`remove ${place.name}`, `it cannot free the place: ${result.message}`);
+  }
+
+  private async deleteRecords(): Promise<void> {
+    const { sites } = this;
+    const plain = new Set(sites.told.logs().flatMap(({ topicId, isCompacted }) => (isCompacted ? [] : topicId)));
+    const records = sites.told.current("record").filter(({ topicId }) => plain.has(topicId));
+    if (records.length === 0) return;
+    const last = sites.world.random.pick(records);
+    sites.world.tell(
+      `The operator deletes the records of ${last.topic}-${last.partition} up to offset ${last.offset}.`,
+    );
+    await sites.command(this.operator, (client) => client.deleteRecords(last));
+  }
+
+  private async createOrDeleteTopic(): Promise<void> {
+    const { sites, operator } = this;
+    const { told, world } = sites;
+    const existing = told.logs().find(({ topic }) => topic === "scratch");
+    const isUnsure = [...factsOf(told.facts, "create"), ...factsOf(told.facts, "delete-topic")].some(
+      ({ ackedMs }) => !Number.isFinite(ackedMs),
+    );
+    // After a request without a response, nobody knows which topic has the name.
+    if (isUnsure) return;
+    await sites.command(operator, async (client) => {
+      if (existing !== undefined) {
+        world.tell("The operator deletes scratch.");
+        const fact = told.send({ kind: "delete-topic", topicId: existing.topicId });
+        await deleteTopicAndWait(client.admin, "scratch");
+        told.acknowledge(fact);
+      }
+      if (existing === undefined || world.random.chance(0.5))
+        await sites.createTopic(client, "scratch", 1, world.random.chance(0.3));
+    });
+  }
+
+  /** Copies the stopped cluster, or goes back to that copy. */
+  private async copyOrRollBack(): Promise<void> {
+    const { sites, rollBack } = this;
+    const { world, told } = sites;
+    sites.killMain();
+    const [copies, copiedMs] = [world.nodes.map(({ disk }) => disk.copyFiles()), world.trueMs];
+    world.tell(`The operator stops the cluster, and ${rollBack === null ? "copies it" : "goes back to the copy"}.`);
+    rollBack?.();
+    this.rollBack = (): void => {
+      for (const id of sites.brokers) {
+        world.disk(id).replaceFiles(copies[id - 1]);
+        world.prepare(id, ({ disk }) => disk.exists("/data") && adoptCopy(disk, "/data"));
+      }
+      told.undoSince(copiedMs);
+    };
+    if (rollBack !== null) this.rollBack = null;
+    sites.startMain();
+    await this.operator.runtime.pause(2000);
+  }
+
+  private rest(): void {
+    const { applications } = this.sites;
+    applications.isResting = true;
+    this.fault("The clients rest", [15, 70], () => (applications.isResting = false));
+  }
+}

@@ -1,0 +1,188 @@
+import { setImmediate } from "node:timers/promises";
+import { Admin } from "../../../src/admin/admin.js";
+import type { ClientRuntime } from "../../../src/admin/client/client-runtime.js";
+import { Service } from "../../../src/backup/service.js";
+import { createClientRuntime } from "../../../src/cluster/simulated/client-runtime.js";
+import { SeededRandom } from "../../../src/core/base/random.js";
+import { Failure } from "../../../src/runtime/failure.js";
+import { BROKER_PORT, CONTROLLER_PORT } from "../../../src/sim/broker-program.js";
+import type { Machine } from "../../../src/sim/kernel/machine.js";
+import type { SimProcess } from "../../../src/sim/kernel/process.js";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
+import { SimClock } from "../../../src/sim/kernel/time.js";
+import { SimulatedCluster, type SimulatedClusterOptions } from "../simulated-cluster.js";
+
+const RESTART_MS = 5000;
+
+/** Thrown if the product has broken one of the judge's rules. */
+export class Violation extends Error {}
+
+/** Throws a `Violation` unless the judge has no objection. */
+export function enforce(subject: string, objection: string | null): void {
+  if (objection !== null) throw new Violation(`${subject}: ${objection}`);
+}
+
+/** Returns a `Failure` as a value. Any other error is a bug, and ends the seed. */
+export function orFailure<R>(pending: Promise<R>): Promise<R | Failure> {
+  return pending.catch((error: unknown) => (error instanceof Failure ? error : Promise.reject(error)));
+}
+
+/** Simulated brokers, and the programs around them. The first `voters` nodes are also controllers. */
+export class World extends SimulatedCluster {
+  readonly random: SeededRandom;
+  readonly story: string[];
+  private readonly voters: number;
+  private readonly programProcesses = new Set<SimProcess | null>();
+  private readonly errors: unknown[] = [];
+
+  constructor(options: SimulatedClusterOptions & { readonly seed: number }, voters: number, story: string[]) {
+    super(options);
+    this.random = new SeededRandom(options.seed).fork();
+    this.voters = voters;
+    this.story = story;
+  }
+
+  /** The true time, in ms since 1970. The brokers' clocks show it. */
+  get trueMs(): number {
+    return START_WALL_MS + this.nowMs;
+  }
+
+  tell(text: string): void {
+    this.story.push(`${new Date(this.trueMs).toISOString().slice(8, 23)}  ${text}`);
+  }
+
+  override start(id: number): void {
+    const at = (node: number, port: number): string => `${this.nodes[node - 1].machine.address}:${port}`;
+    const isVoter = id <= this.voters;
+    this.properties = {
+      ...this.properties,
+      "process.roles": isVoter ? "broker,controller" : "broker",
+      listeners: `PLAINTEXT://${at(id, BROKER_PORT)}${isVoter ? `,CONTROLLER://${at(id, CONTROLLER_PORT)}` : ""}`,
+      "controller.quorum.voters": this.ids
+        .slice(0, this.voters)
+        .map((each) => `${each}@${at(each, CONTROLLER_PORT)}`)
+        .join(),
+    };
+    super.start(id);
+  }
+
+  newMachine(name: string): Machine {
+    return this.addMachine(name, `10.0.2.${this.machines.length}`, null);
+  }
+
+  launch(name: string, machine = this.client): Program {
+    const program = new Program(this, this.simulation.startProcess(machine, name));
+    this.programProcesses.add(program.process);
+    return program;
+  }
+
+  /** Lets work continue in the background. Its error ends the seed. */
+  watch(work: Promise<unknown>): void {
+    work.catch((error: unknown) => this.errors.push(error));
+  }
+
+  /** Lets virtual time pass until `script` has ended. */
+  async play(script: (operator: Program) => Promise<void>, limitMs: number): Promise<void> {
+    const { simulation, errors } = this;
+    let isDone = false;
+    this.watch(script(this.launch("operator")).then(() => (isDone = true)));
+    for (await setImmediate(); errors.length === 0 && !isDone; await setImmediate()) {
+      // Promises settle only between the events, so each event of a program is followed by a turn of the real loop.
+      for (let isProgram = false; !isProgram; ) {
+        isProgram = this.programProcesses.has(simulation.queue.peek()?.process ?? null);
+        if (!simulation.step() || this.nowMs > limitMs) throw new Violation("The last step has not ended.");
+      }
+    }
+    if (errors.length > 0) throw errors[0];
+  }
+}
+
+/** One process of a command or client. Once it is killed, nothing that it waits for ever happens. */
+export class Program {
+  readonly world: World;
+  readonly process: SimProcess;
+  readonly clock: SimClock;
+  readonly runtime: ClientRuntime;
+  readonly service: Service;
+  /** What it has printed on standard error. */
+  readonly notes: string[] = [];
+  readonly startedMs: number;
+  /** The true time at which it has last announced a moment, or else started. */
+  announcedMs: number;
+
+  constructor(world: World, process: SimProcess) {
+    this.world = world;
+    this.process = process;
+    this.clock = new SimClock(world.simulation, process);
+    this.runtime = { ...createClientRuntime(world, process, process.id), wallMs: () => this.clock.wallMs() };
+    this.service = new Service(this.runtime, (text) => this.say(text));
+    this.startedMs = world.trueMs;
+    this.announcedMs = world.trueMs;
+  }
+
+  say(text: string): void {
+    this.notes.push(text);
+    this.world.tell(`    ${this.process.name}: ${text}`);
+  }
+
+  connect(): Promise<Admin> {
+    const servers = this.world.nodes.map(({ machine }) => `${machine.address}:${BROKER_PORT}`).join();
+    return Admin.connect(servers, undefined, undefined, this.runtime);
+  }
+
+  /** Returns whether the condition has become true in time. */
+  async waitFor(condition: () => boolean, limitMs: number): Promise<boolean> {
+    for (const endMs = this.world.trueMs + limitMs; !condition(); await this.runtime.pause(500))
+      if (this.world.trueMs > endMs) return false;
+    return true;
+  }
+
+  kill(): void {
+    this.world.simulation.killProcess(this.process, false);
+  }
+}
+
+/** Runs a command as systemd would: if it fails, it is started again. */
+export class Unit {
+  readonly machine: Machine;
+  /** Null while the command is not running. */
+  program: Program | null = null;
+  private readonly world: World;
+  private readonly command: (program: Program) => Promise<unknown>;
+  private isEnabled = false;
+
+  constructor(world: World, name: string, command: (program: Program) => Promise<unknown>) {
+    this.world = world;
+    this.machine = world.newMachine(name);
+    this.command = command;
+  }
+
+  start(): void {
+    this.isEnabled = true;
+    if (this.program !== null) return;
+    const program = this.world.launch(this.machine.name, this.machine);
+    this.program = program;
+    const onEnd = (result: unknown): void => {
+      program.kill();
+      if (this.program !== program) return;
+      this.program = null;
+      if (!(result instanceof Failure)) return;
+      program.say(`exits: ${result.message}`);
+      this.world.later(RESTART_MS * 1000, () => this.isEnabled && this.start());
+    };
+    // The command begins in an event of its own process.
+    this.world.watch(orFailure(program.runtime.pause(0).then(() => this.command(program))).then(onEnd));
+  }
+
+  /** Sends SIGTERM. */
+  stop(): void {
+    this.isEnabled = false;
+    this.program?.service.stop();
+  }
+
+  kill(): void {
+    this.isEnabled = false;
+    this.program?.kill();
+    this.program = null;
+  }
+}
