@@ -5,7 +5,7 @@ import { Failure } from "../runtime/failure.js";
 import { inParallel } from "./parallel.js";
 import { manifestName, objectName, Repository, stampOf } from "./repository.js";
 import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.js";
-import { expiryScope, unusedRounds } from "./rounds/expiry.js";
+import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.js";
 import { chainName } from "./rounds/round.js";
 import { Timeline } from "./rounds/timeline.js";
 import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, STAMP } from "./store.js";
@@ -32,7 +32,7 @@ type Occasion =
   /** `--keep` allows it. */
   | { readonly kind: "rotation"; readonly keep: number; readonly nowMs: number }
   /** `--keep-for` allows it. */
-  | { readonly kind: "expiry"; readonly keepMs: number; readonly nowMs: number }
+  | ({ readonly kind: "expiry" } & Expiry)
   /** The user has named the backup, and gets all unused space back immediately. */
   | { readonly kind: "request"; readonly id: number }
   /** No backup needs the objects. */
@@ -125,8 +125,7 @@ export class RepositoryWriter {
     let plan: Pick<Removal, "backups" | "kept"> = { backups: [], kept: [] };
     if (reason.kind === "request") plan = { backups: ids.filter((id) => id === reason.id), kept: [] };
     if (reason.kind === "rotation") plan = await this.checkedRotation(ids, sizes, reason.keep, SINGLE_BACKUPS);
-    if (reason.kind === "expiry")
-      plan = await this.checkedRotation(ids, sizes, 1, expiryScope(timeline, reason.keepMs, reason.nowMs));
+    if (reason.kind === "expiry") plan = await this.checkedRotation(ids, sizes, 1, expiryScope(timeline, reason));
     const { backups, kept } = plan;
     if (backups.includes(newestBase))
       throw new Failure(

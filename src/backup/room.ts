@@ -3,6 +3,7 @@ import type { Cut, CutSource } from "../admin/backup/cut.js";
 import { counted, formatBytes } from "../core/base/text.js";
 import { Failure } from "../runtime/failure.js";
 import { type Removal, RepositoryWriter, removeReserve } from "./repository-writer.js";
+import type { Expiry } from "./rounds/expiry.js";
 import type { Service } from "./service.js";
 import { type BackupStore, PlaceFull, RESERVE } from "./store.js";
 
@@ -23,6 +24,7 @@ export interface RoomOptions {
 export class Room {
   private readonly options: RoomOptions;
   private readonly clusterId: string;
+  private readonly startMs: number;
   private hasReserve = false;
   private freeingDueMs = Number.NEGATIVE_INFINITY;
   /** The bases whose removal the place was too full to record. */
@@ -31,6 +33,7 @@ export class Room {
   constructor(options: RoomOptions, clusterId: string) {
     this.options = options;
     this.clusterId = clusterId;
+    this.startMs = options.service.monotonicMs();
   }
 
   /** Stores the reserve, unless it has done so before. */
@@ -47,7 +50,8 @@ export class Room {
   /** Removes the moments that `--keep-for` gives up at a cut, and the objects that nothing needs. */
   async removeExpired({ earliestMs: nowMs, takenAt }: Cut, isFull = false): Promise<void> {
     const { store, keepMs, service } = this.options;
-    const reason = { kind: "expiry", keepMs, nowMs, takenAt, isFull, unrecorded: this.unrecorded } as const;
+    const times = { keepMs, nowMs, takenAt, ...this.doubtOfClock() };
+    const reason = { kind: "expiry", ...times, isFull, unrecorded: this.unrecorded } as const;
     const removal = await RepositoryWriter.locked(store, this.clusterId, (writer) => writer.remove(reason));
     const { backups, kept, bytes } = removal;
     this.unrecorded = removal.isUnrecorded ? [...this.unrecorded, ...backups] : [];
@@ -70,6 +74,12 @@ export class Room {
       if (!(error instanceof Failure)) throw error;
       service.warn("room", error);
     }
+  }
+
+  /** Another Kafka does not tell its time, so only this machine's clock says how old a moment is. */
+  private doubtOfClock(): Pick<Expiry, "witnessedMs"> {
+    const { source, service } = this.options;
+    return source.isForeign ? { witnessedMs: service.monotonicMs() - this.startMs } : {};
   }
 }
 

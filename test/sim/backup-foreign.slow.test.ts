@@ -9,6 +9,8 @@ import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.j
 import { Backup } from "../../src/backup/backup.js";
 import { createBackup } from "../../src/backup/create.js";
 import { RoundWriter } from "../../src/backup/rounds/round-writer.js";
+import { runBackup } from "../../src/backup/rounds/run.js";
+import { Service } from "../../src/backup/service.js";
 import { ConfigResource } from "../../src/core/metadata/image.js";
 import { type Api, Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
@@ -282,5 +284,32 @@ for (const kind of ["base", "round"]) {
     });
     assert.equal((await copy()) ?? null, null);
     assert.equal(await rounds.restored(), "b=2 c=1 d=1 e=1 f=1 g=1 h=1");
+  });
+}
+
+for (const when of ["before", "during"]) {
+  test(`a clock that is set forward ${when} a run of another Kafka lets no moment expire early`, async (context) => {
+    const rounds = await RoundsScene.start();
+    const { admin, scene, store } = rounds;
+    const { runtime } = admin;
+    const run = async (ms: number, meanwhile?: () => void): Promise<void> => {
+      const service = new Service(runtime, () => undefined);
+      const times = { intervalMs: 5000, baseIntervalMs: 20_000, keepMs: 150_000 };
+      const options = { admin, baseAdmin: admin, source: new KafkaSource(admin, [1]), store, service, ...times };
+      const { running } = await rounds.do(async () => ({ running: runBackup(options) }));
+      await scene.simulated.pass(ms / 2);
+      meanwhile?.();
+      await scene.simulated.pass(ms / 2);
+      service.stop();
+      await rounds.do(() => running);
+    };
+    const wallMs = runtime.wallMs.bind(runtime);
+    const setForward = (): void => void context.mock.method(runtime, "wallMs", () => wallMs() + 3 * 86_400_000);
+    await run(50_000);
+    if (when === "before") setForward();
+    await run(70_000, when === "during" ? setForward : undefined);
+    assert.equal((await scene.intact())[0], 1);
+    await run(120_000);
+    assert.notEqual((await scene.intact())[0], 1);
   });
 }

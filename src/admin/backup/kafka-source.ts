@@ -50,6 +50,8 @@ export class KafkaSource implements CutSource {
   private readonly acls: AclReader;
   /** The things that have been reported as not carrying over. */
   private readonly reported = new Set<string>();
+  /** The wall clock minus the monotonic one at the start, in ms. It shows how far the former has been set forward since. */
+  private readonly epochMs: number;
   private lackedGroups = false;
 
   /** `brokers` are the ids of the new cluster's brokers. */
@@ -57,6 +59,7 @@ export class KafkaSource implements CutSource {
     this.admin = admin;
     this.brokers = brokers.toSorted((a, b) => a - b);
     this.options = options;
+    this.epochMs = admin.runtime.wallMs() - admin.runtime.monotonicNs() / 1e6;
     this.topics = new TopicReader(admin);
     this.groups = new GroupReader(admin, (groups) =>
       options.onNote?.(`These groups have lost their positions, which earlier moments have: ${abbreviate(groups)}.`),
@@ -100,6 +103,7 @@ export class KafkaSource implements CutSource {
   private async attempt(): Promise<{ cut: Cut; lacksGroups: boolean }> {
     const { admin } = this;
     const takenAt = Math.round(admin.runtime.wallMs());
+    const earliestMs = Math.min(takenAt, Math.round(this.epochMs + admin.runtime.monotonicNs() / 1e6));
     const listing = await this.topics.read();
     const { clusterId, topics, groupPlaces, groupLeaders } = listing;
     const partitions = topics.flatMap((of) => partitionsOf(of).map((each) => ({ ...each, of })));
@@ -142,7 +146,7 @@ export class KafkaSource implements CutSource {
     // Clients choose the names of groups, and the flaw is printed in many places.
     const flaw = cause?.replace(/\p{C}/gu, "?") ?? null;
     const metadata = encodePortableMetadata(image, ports, false);
-    const cut = { clusterId, metadata, lacksUsers: false, takenAt, earliestMs: takenAt, image, logs, offline, flaw };
+    const cut = { clusterId, metadata, lacksUsers: false, takenAt, earliestMs, image, logs, offline, flaw };
     return { cut, lacksGroups: groupFlaw !== null };
   }
 

@@ -1,12 +1,22 @@
 import { deletionText, type Kept, type RotationScope } from "../rotation.js";
-import { type Chain, ROUNDS_PER_FOLDER, roundFolder, roundNumberOf } from "./round.js";
-import type { Timeline } from "./timeline.js";
+import { type Chain, ROUNDS_PER_FOLDER, roundFolder, roundNumberOf, type Span } from "./round.js";
+import { isOutage, type Timeline } from "./timeline.js";
+
+/** The limit of `--keep-for`, and the time at which it applies. */
+export interface Expiry {
+  readonly keepMs: number;
+  readonly nowMs: number;
+  /** Present if one clock has dated the moments: how long the writer has been running, on its monotonic clock. */
+  readonly witnessedMs?: number;
+}
 
 /**
  * Returns which bases `--keep-for` gives up. The last chain with a complete moment before that time replaces them, so
  * an outage of any length removes nothing that is newer.
  */
-export function expiryScope({ live, damaged, head }: Timeline, keepMs: number, nowMs: number): RotationScope {
+export function expiryScope(timeline: Timeline, { keepMs, nowMs, witnessedMs }: Expiry): RotationScope {
+  const { damaged, head } = timeline;
+  const live = witnessedMs === undefined ? timeline.live : withoutOutages(timeline, nowMs, witnessedMs);
   const horizonMs = nowMs - keepMs;
   const isIntact = damaged.length === 0 && head.damage === null && head.mark === null;
   const covering = live.findLast(({ spans }) => spans.some(({ from, isComplete }) => isComplete && from <= horizonMs));
@@ -22,6 +32,27 @@ export function expiryScope({ live, damaged, head }: Timeline, keepMs: number, n
       return { id, reason: "deleted", detail: deletionText({ id, ...hold }) };
     },
   };
+}
+
+/**
+ * Returns the live chains, with their times moved so that they age only while rounds were written, or while this writer
+ * has waited for the next. With one clock, an outage cannot be told from a step of that clock.
+ */
+function withoutOutages({ live, head }: Timeline, nowMs: number, witnessedMs: number): Chain[] {
+  let [laterMs, shiftMs] = [nowMs, 0];
+  let counted = (pauseMs: number): number => Math.min(pauseMs, witnessedMs);
+  const move = (span: Span): Span => {
+    const pauseMs = laterMs - span.to;
+    shiftMs += pauseMs - counted(Math.max(0, pauseMs));
+    [laterMs, counted] = [span.from, (ms) => (isOutage(ms, head.round?.intervalMs ?? 0) ? 0 : ms)];
+    return { ...span, from: span.from + shiftMs, to: span.to + shiftMs };
+  };
+  const chains = live.toReversed().map((chain) => {
+    const { hold } = chain;
+    const spans = chain.spans.toReversed().map(move).reverse();
+    return { ...chain, spans, hold: hold?.until ? { ...hold, until: hold.until + Math.max(0, shiftMs) } : hold };
+  });
+  return chains.reverse();
 }
 
 /** Returns the sizes of the rounds' objects that only the `removed` chains need, by name. */

@@ -191,10 +191,14 @@ export class Timeline {
 /** Time without a round that counts as an outage, beyond the writer's interval, in ms. */
 const OUTAGE_MS = 90_000;
 
+export function isOutage(pauseMs: number, intervalMs: number): boolean {
+  return pauseMs > intervalMs + OUTAGE_MS;
+}
+
 /** Returns `spans` followed by `next`, which extends the last one if nothing is between them. */
 export function withSpan(spans: readonly Span[], next: Span, intervalMs: number): Span[] {
   const last = spans.at(-1);
   if (last?.isComplete !== next.isComplete || last.last + 1 !== next.first) return [...spans, next];
-  const isNear = next.from >= last.to && next.from - last.to <= intervalMs + OUTAGE_MS;
+  const isNear = next.from >= last.to && !isOutage(next.from - last.to, intervalMs);
   return isNear ? [...spans.slice(0, -1), { ...last, last: next.last, to: next.to }] : [...spans, next];
 }
