@@ -1,8 +1,9 @@
 // What must happen once all faults have healed.
-import { Failure } from "../../../src/runtime/failure.js";
 import { judgeErasure } from "./claims.js";
+import type { Size } from "./clients.js";
 import { readLog } from "./contents.js";
 import type { Sites } from "./sites.js";
+import type { LogId } from "./told.js";
 import { enforce, type Program, Violation } from "./world.js";
 
 /** Time within which a backup must work again: a lease, a report's interval, and the pauses between bases, in ms. */
@@ -31,7 +32,13 @@ export async function requireErasure(sites: Sites, operator: Program): Promise<v
   for (const each of sites.writers) each.kill();
   sites.baseIntervalMs = BASE_INTERVAL_MS;
   writer.start();
-  await operator.runtime.pause(world.random.pick([2000, 25_000]));
+  if (plan.hasLargeValues) {
+    // The record shares a chunk with large ones that compaction keeps, so later bases could reuse that chunk.
+    await writeUsers(sites, operator, { dave: "small", erin: "large", frank: "large" });
+    await awaitBases();
+    await writeUsers(sites, operator, { dave: "tombstone", grace: "small" });
+  }
+  await operator.runtime.pause(world.random.pick([6000, 25_000]));
   const erased = await erasedValues(sites, operator);
   world.tell(`A consumer finds that ${erased.size} values are erased.`);
   await awaitBases();
@@ -58,14 +65,24 @@ export async function requireErasure(sites: Sites, operator: Program): Promise<v
   }
 }
 
+function usersLog({ told }: Sites): LogId {
+  return told.logs().find(({ topic }) => topic === "users") as LogId;
+}
+
+/** Writes each record into a segment of its own. */
+function writeUsers(sites: Sites, operator: Program, sizes: Readonly<Record<string, Size>>): Promise<boolean> {
+  return sites.command(operator, async (client) => {
+    for (const [key, size] of Object.entries(sizes))
+      await operator.runtime.pause(300).then(() => client.write(usersLog(sites), key, size));
+  });
+}
+
 /** Returns the values of the compacted topic that were acknowledged, and that a consumer no longer gets. */
 async function erasedValues(sites: Sites, operator: Program): Promise<Set<string>> {
-  const log = sites.told.logs().find(({ topic }) => topic === "users");
   const written = sites.told.current("record").filter(({ topic }) => topic === "users");
   const erased = new Set(written.flatMap(({ value }) => value ?? []));
   const isRead = await sites.command(operator, async (client) => {
-    if (log === undefined) throw new Failure("There is no compacted topic.");
-    for (const { value } of (await readLog(client, log)).records) erased.delete(value ?? "");
+    for (const { value } of (await readLog(client, usersLog(sites))).records) erased.delete(value ?? "");
   });
   return isRead ? erased : new Set();
 }

@@ -21,6 +21,8 @@ const VERSIONS = { commit: 8, addPartitions: 3, transactionalCommit: 3, end: 4 }
 /** A value is followed by spaces. Two large ones fill a chunk that the next base reuses. */
 const LARGE_BYTES = 40_000;
 
+export type Size = "tombstone" | "small" | "large";
+
 interface Transaction extends ProducerIdentity {
   readonly number: number;
 }
@@ -64,7 +66,7 @@ export class Client {
     );
   }
 
-  async write(log: LogId, key: string, size: "tombstone" | "small" | "large", within?: Transaction): Promise<void> {
+  async write(log: LogId, key: string, size: Size, within?: Transaction): Promise<void> {
     const { told } = this;
     const link = await this.leaderOf(log);
     // A topic with the same name may have replaced it meanwhile.

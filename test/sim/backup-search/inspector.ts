@@ -30,10 +30,11 @@ export class Inspector {
   readonly removed = new Set<number>();
   /** Whether some clock can tell the writers the true time. */
   hasTrueTimes = true;
+  /** Time for which each moment must stay, in ms. */
+  keepMs: number;
   restores = 0;
   private readonly world: World;
   private readonly told: Told;
-  private readonly keepMs: number;
   private readonly announced: Announced[] = [];
 
   constructor(world: World, told: Told, place: Place, keepMs: number) {

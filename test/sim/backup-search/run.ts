@@ -5,8 +5,9 @@ import { SeededRandom } from "../../../src/core/base/random.js";
 import { requireErasure, requireRecovery } from "./calm.js";
 import { Failover } from "./failover.js";
 import { type NewCluster, readNewCluster, restoreNodes } from "./new-cluster.js";
+import { drawPlan, type Plan } from "./plan.js";
 import { Sites } from "./sites.js";
-import { Steps } from "./steps.js";
+import { drawKinds, type StepKind, Steps } from "./steps.js";
 import { type Program, Violation } from "./world.js";
 
 const STEPS = 10;
@@ -21,21 +22,26 @@ export interface Outcome {
   readonly restores: number;
 }
 
+/** Replaces some of a seed's draws, so that the conditions of a rare fault occur often. */
+export interface Focus extends Partial<Plan> {
+  readonly kinds?: readonly StepKind[];
+}
+
 export function commandFor(seed: number): string {
   return `npm run sim -- --backups --seed ${seed}`;
 }
 
 /** Seeds must run one after the other. */
-export async function runSeed(seed: number): Promise<Outcome> {
+export async function runSeed(seed: number, { kinds, ...focus }: Focus = {}): Promise<Outcome> {
   // Loading the codecs takes real time.
   await recordPorts();
   const story: string[] = [];
   const restoreRandomness = seedRandomness(seed);
-  const sites = new Sites(seed, story);
+  const sites = new Sites(seed, { ...drawPlan(new SeededRandom(seed)), ...focus }, story);
   let problem: string | null = null;
   try {
     const results: (NewCluster | null)[] = [];
-    await sites.world.play(async (operator) => void results.push(await operate(sites, operator)), LIMIT_MS);
+    await sites.world.play(async (operator) => void results.push(await operate(sites, operator, kinds)), LIMIT_MS);
     results[0]?.judge(await readNewCluster(sites, results[0]));
   } catch (error) {
     problem = error instanceof Violation ? error.message : String((error as Error).stack);
@@ -45,7 +51,7 @@ export async function runSeed(seed: number): Promise<Outcome> {
   return { problem, story, restores: sites.destinations.reduce((sum, { inspector }) => sum + inspector.restores, 0) };
 }
 
-async function operate(sites: Sites, operator: Program): Promise<NewCluster | null> {
+async function operate(sites: Sites, operator: Program, given: Focus["kinds"]): Promise<NewCluster | null> {
   const { world, plan, destinations } = sites;
   const { random } = world;
   const audit = async (): Promise<void> => {
@@ -53,9 +59,9 @@ async function operate(sites: Sites, operator: Program): Promise<NewCluster | nu
   };
   await setUp(sites, operator);
   const steps = new Steps(sites, operator);
-  const kinds = steps.drawKinds();
+  const kinds = given ?? drawKinds(random, plan.hasStandby);
   for (let step = 0; step < STEPS; step++) {
-    await random.pick(kinds)();
+    await steps[random.pick(kinds)]();
     await operator.runtime.pause(random.below(random.pick([3000, 25_000])));
     await sites.checkAge(operator);
     if (random.chance(0.1)) await audit();

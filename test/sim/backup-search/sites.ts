@@ -4,14 +4,13 @@ import { fetchHealth, summarizeDisks } from "../../../src/admin/broker-health.js
 import { createTopic } from "../../../src/admin/topics/topics.js";
 import { momentText, type Round } from "../../../src/backup/rounds/round.js";
 import { ROUND_PATIENCE_MS, runBackup } from "../../../src/backup/rounds/run.js";
-import { SeededRandom } from "../../../src/core/base/random.js";
 import { Failure } from "../../../src/runtime/failure.js";
 import { COMPACTED } from "../backup-rounds-scene.js";
 import { judgeAge } from "./claims.js";
 import { Applications, Client } from "./clients.js";
 import { Inspector } from "./inspector.js";
 import { Place } from "./place.js";
-import { drawPlan, type Plan } from "./plan.js";
+import type { Plan } from "./plan.js";
 import { StandbyNode } from "./standby-node.js";
 import { Told } from "./told.js";
 import { enforce, orFailure, type Program, Unit, World } from "./world.js";
@@ -51,8 +50,7 @@ export class Sites {
   baseIntervalMs: number | null = null;
   private readonly clients: Unit;
 
-  constructor(seed: number, story: string[]) {
-    const plan = drawPlan(new SeededRandom(seed));
+  constructor(seed: number, plan: Plan, story: string[]) {
     const replicas = String(plan.internalReplicas);
     const properties = {
       ...BROKER_PROPERTIES,

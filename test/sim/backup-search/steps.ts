@@ -3,13 +3,41 @@ import { deleteTopicAndWait } from "../../../src/admin/topics/topics.js";
 import { Repository } from "../../../src/backup/repository.js";
 import { removeBackup } from "../../../src/backup/repository-writer.js";
 import { PlaceFull, STAMP } from "../../../src/backup/store.js";
+import type { SeededRandom } from "../../../src/core/base/random.js";
 import { adoptCopy } from "../../../src/core/storage/directories/previous-run.js";
 import { Failure } from "../../../src/runtime/failure.js";
 import type { Sites } from "./sites.js";
 import { factsOf } from "./told.js";
 import { enforce, orFailure, type Program, type Unit } from "./world.js";
 
+const UNNOTICED_STEP_MS = 90_000;
 const CLOCK_ERRORS_MS = [30_000, 7_200_000, 3 * 86_400_000];
+
+const KINDS = [
+  "killWriter",
+  "stopWriter",
+  "startRival",
+  "setClock",
+  "killBroker",
+  "killBroker",
+  "addBroker",
+  "loseObjects",
+  "slowDown",
+  "failRequests",
+  "fillPlace",
+  "deleteRecords",
+  "createOrDeleteTopic",
+  "copyOrRollBack",
+  "rest",
+] as const;
+
+export type StepKind = (typeof KINDS)[number] | "killFollower";
+
+/** Returns some kinds of steps. With few kinds in a seed, the same ones meet again and again. */
+export function drawKinds(random: SeededRandom, hasStandby: boolean): StepKind[] {
+  const all: StepKind[] = hasStandby ? [...KINDS, "killFollower"] : [...KINDS];
+  return random.shuffle(all).slice(0, random.between(3, 8));
+}
 
 /** Runs the steps, and ends the faults that they leave behind when these are due. */
 export class Steps {
@@ -21,33 +49,6 @@ export class Steps {
   constructor(sites: Sites, operator: Program) {
     this.sites = sites;
     this.operator = operator;
-  }
-
-  /** Returns some kinds of steps. With few kinds in a seed, the same ones meet again and again. */
-  drawKinds(): (() => Promise<void> | void)[] {
-    const all = [
-      this.killWriter,
-      this.stopWriter,
-      this.startRival,
-      this.setClock,
-      this.killBroker,
-      this.killBroker,
-      this.addBroker,
-      this.loseObjects,
-      this.slowDown,
-      this.failRequests,
-      this.fillPlace,
-      this.deleteRecords,
-      this.createOrDeleteTopic,
-      this.copyOrRollBack,
-      this.rest,
-      ...(this.sites.plan.hasStandby ? [this.killFollower] : []),
-    ];
-    const { random } = this.sites.world;
-    return random
-      .shuffle(all)
-      .slice(0, random.between(3, 8))
-      .map((step) => step.bind(this));
   }
 
   /** Ends all faults now. */
@@ -79,11 +80,11 @@ export class Steps {
     this.fault(`\`${unit.machine.name}\` is killed`, seconds, () => unit.start());
   }
 
-  private killWriter(): void {
+  killWriter(): void {
     this.kill(this.anyDestination().writer, [1, 8, 80]);
   }
 
-  private async stopWriter(): Promise<void> {
+  async stopWriter(): Promise<void> {
     const { writer } = this.anyDestination();
     writer.stop();
     this.sites.world.tell(`\`${writer.machine.name}\` gets SIGTERM.`);
@@ -91,20 +92,20 @@ export class Steps {
     this.kill(writer, [1, 8]);
   }
 
-  private startRival(): void {
+  startRival(): void {
     const { rival } = this.sites;
     rival.start();
     this.fault("A second writer uses the first place", [5, 20], () => rival.kill());
   }
 
-  private killFollower(): void {
+  killFollower(): void {
     const { world, standbys } = this.sites;
     const standby = world.random.pick(standbys);
     if (world.random.chance(0.5)) standby.crashSoon();
     else this.kill(standby.follower, [1, 20, 80]);
   }
 
-  private setClock(): void {
+  setClock(): void {
     const { world, writers, standbys, plan, destinations } = this.sites;
     const { random } = world;
     const unit = random.chance(0.8)
@@ -112,14 +113,17 @@ export class Steps {
       : random.pick([...writers, ...standbys.map(({ follower }) => follower)]);
     const errorMs = random.pick(CLOCK_ERRORS_MS) * random.pick([1, -1]);
     unit.machine.wallOffsetMs = errorMs;
-    // Another Kafka tells nobody its time.
-    for (const { inspector } of destinations) inspector.hasTrueTimes &&= !plan.isForeign;
+    // Another Kafka tells nobody its time, so a small step of the clock counts towards --keep-for.
+    for (const { inspector } of plan.isForeign ? destinations : []) {
+      inspector.hasTrueTimes = false;
+      if (Math.abs(errorMs) < UNNOTICED_STEP_MS) inspector.keepMs -= Math.abs(errorMs);
+    }
     const text = `The clock of \`${unit.machine.name}\` is ${Math.abs(errorMs) / 1000} s ${errorMs > 0 ? "ahead" : "behind"}`;
     this.fault(text, [3, 20, 200], () => (unit.machine.wallOffsetMs = 0));
     if (unit.program !== null && unit !== this.sites.rival && random.chance(0.5)) this.kill(unit, [1]);
   }
 
-  private killBroker(): void {
+  killBroker(): void {
     const { world } = this.sites;
     if (world.running().length === 0) return;
     const id = world.random.pick(world.running());
@@ -127,7 +131,7 @@ export class Steps {
     this.fault(`Broker ${id} is killed`, [1, 15, 35], () => world.running().includes(id) || world.start(id));
   }
 
-  private async addBroker(): Promise<void> {
+  async addBroker(): Promise<void> {
     const { sites, operator } = this;
     const { world, brokers, plan } = sites;
     const id = plan.brokers + 1;
@@ -141,7 +145,7 @@ export class Steps {
     if (isFollowed) sites.addStandby(id);
   }
 
-  private loseObjects(): void {
+  loseObjects(): void {
     const { random } = this.sites.world;
     const { place } = this.anyDestination();
     const prefix = random.pick(["objects/", "objects/", "backups/", "rounds/", "rounds/", "chains/", ""]);
@@ -152,20 +156,20 @@ export class Steps {
     this.sites.world.tell(`${place.name} loses ${isWholeFolder ? `all in ${prefix}` : (lost[0] ?? "nothing")}.`);
   }
 
-  private slowDown(): void {
+  slowDown(): void {
     const { place } = this.anyDestination();
     place.slowMs = this.sites.world.random.pick([2000, 15_000]);
     this.fault(`Writes to ${place.name} take up to ${place.slowMs / 1000} s`, [10, 30], () => (place.slowMs = 0));
   }
 
-  private failRequests(): void {
+  failRequests(): void {
     const { place } = this.anyDestination();
     place.errorRate = this.sites.world.random.pick([0.1, 0.3, 1]);
     this.fault(`${100 * place.errorRate}% of the requests to ${place.name} fail`, [5, 30], () => (place.errorRate = 0));
   }
 
   /** The operator then frees the place, which must work unless another fault is in the way. */
-  private async fillPlace(): Promise<void> {
+  async fillPlace(): Promise<void> {
     const { operator, sites } = this;
     const { place, inspector } = this.anyDestination();
     place.capacityBytes = place.usedBytes + sites.world.random.pick([0, 0, 3000]);
@@ -182,7 +186,7 @@ export class Steps {
     if (result instanceof PlaceFull) enforce(`remove ${place.name}`, `it cannot free the place: ${result.message}`);
   }
 
-  private async deleteRecords(): Promise<void> {
+  async deleteRecords(): Promise<void> {
     const { sites } = this;
     const plain = new Set(sites.told.logs().flatMap(({ topicId, isCompacted }) => (isCompacted ? [] : topicId)));
     const records = sites.told.current("record").filter(({ topicId }) => plain.has(topicId));
@@ -194,7 +198,7 @@ export class Steps {
     await sites.command(this.operator, (client) => client.deleteRecords(last));
   }
 
-  private async createOrDeleteTopic(): Promise<void> {
+  async createOrDeleteTopic(): Promise<void> {
     const { sites, operator } = this;
     const { told, world } = sites;
     const existing = told.logs().find(({ topic }) => topic === "scratch");
@@ -216,7 +220,7 @@ export class Steps {
   }
 
   /** Copies the stopped cluster, or goes back to that copy. */
-  private async copyOrRollBack(): Promise<void> {
+  async copyOrRollBack(): Promise<void> {
     const { sites, rollBack } = this;
     const { world, told } = sites;
     sites.killMain();
@@ -235,7 +239,7 @@ export class Steps {
     await this.operator.runtime.pause(2000);
   }
 
-  private rest(): void {
+  rest(): void {
     const { applications } = this.sites;
     applications.isResting = true;
     this.fault("The clients rest", [15, 70], () => (applications.isResting = false));
