@@ -191,3 +191,34 @@ test("a summary that a delayed writer has replaced with an earlier one hides no 
   rounds.store.objects.set(chainName(1), seal(first.chain));
   assert.equal(await rounds.restored({ at }), "a=1");
 });
+
+test("the lost last round of an earlier chain is named, even if its summary is lost too", async () => {
+  const rounds = await RoundsScene.start();
+  const { takenAt } = await rounds.base();
+  await rounds.write("a=1");
+  const { number, takenAt: at } = await rounds.base().then(async ({ number: next }) => {
+    return (await rounds.timeline()).rounds.read(next - 1);
+  });
+  for (const name of [roundName(number), chainName(1)]) rounds.store.objects.delete(name);
+  await assert.rejects(rounds.restored({ at }), { message: `${roundName(number)} is missing.` });
+  assert.deepEqual([await rounds.restored({ at: takenAt }), (await listed(rounds)).missing], ["", [roundName(number)]]);
+});
+
+test("a writer notices that another has taken the number of its lost round, and their moments stay in order", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, scene } = rounds;
+  const { said, written, stop } = await rounds.run({ intervalMs: 30_000 });
+  await scene.simulated.pass(1000);
+  for (const name of [roundName(1), chainName(1)]) store.objects.delete(name);
+  await rounds.base(() => rounds.write("a=1"));
+  await rounds.write("b=2");
+  await scene.simulated.pass(30_000);
+  const chosen = async (at: number): Promise<number | undefined> =>
+    (await (await rounds.timeline()).at(at, false))?.number;
+  assert.equal(await chosen(Number.POSITIVE_INFINITY), 2);
+  await scene.simulated.pass(200_000);
+  await stop();
+  assert.match(said.join("\n"), /0001 is from another backup. The newest moments cannot be restored/);
+  store.objects.delete(chainName(1));
+  assert.deepEqual([await chosen(written[1].takenAt), await rounds.restored()], [2, "a=1 b=2"]);
+});

@@ -1,10 +1,9 @@
-import type { StoredObject } from "../../admin/backup/manifest.js";
 import { counted } from "../../core/base/text.js";
 import { Failure } from "../../runtime/failure.js";
 import { type Damage, stampOf } from "../repository.js";
 import type { Service } from "../service.js";
 import { STAMP } from "../store.js";
-import { distinct, lastPresentMoment, Presence } from "./presence.js";
+import { distinct, type KnownRounds, lastPresentMoment, Presence } from "./presence.js";
 import { type Chain, chainName, momentText, type Round, seal } from "./round.js";
 import type { RoundStore } from "./round-store.js";
 import { Timeline } from "./timeline.js";
@@ -35,14 +34,15 @@ export interface AuditContext {
 export class Audit {
   private readonly context: AuditContext;
   private readonly rounds: RoundStore;
-  private readonly readParts = new Map<number, readonly StoredObject[]>();
+  private readonly known: KnownRounds;
   private dueMs = Number.NEGATIVE_INFINITY;
   /** The base of the chain that failed the last check; 0 if it passed. */
   private brokenBase = 0;
   /** The base of the earlier chain that was checked last. */
   private earlierBase = 0;
 
-  constructor(context: AuditContext, rounds: RoundStore) {
+  constructor(context: AuditContext, rounds: RoundStore, written: KnownRounds["written"]) {
+    this.known = { parts: new Map(), written };
     this.context = context;
     this.rounds = rounds;
   }
@@ -122,9 +122,10 @@ export class Audit {
     const { service, intervalMs } = this.context;
     const startMs = service.monotonicMs();
     [this.dueMs, this.brokenBase] = [startMs + PAUSE_MS.min, 0];
-    for (const number of this.readParts.keys()) if (number < chain.first) this.readParts.delete(number);
+    for (const known of [this.known.parts, this.known.written])
+      for (const number of known.keys()) if (number < chain.first) known.delete(number);
     await this.restoreStamp();
-    const presence = new Presence(this.rounds, this.readParts);
+    const presence = new Presence(this.rounds, this.known);
     const missing = await presence.missingInChain(chain);
     const spreadMs = (presence.requests + OTHER_REQUESTS) * ROUNDS_PER_REQUEST * intervalMs;
     this.dueMs = Math.max(this.dueMs, startMs + Math.min(spreadMs, PAUSE_MS.max));

@@ -14,21 +14,26 @@ export interface PresentMoments {
   readonly missing: readonly Damage[];
 }
 
+/** What a writer remembers of its rounds, by their numbers. */
+export interface KnownRounds {
+  /** The parts of the rounds that were read. Earlier releases did not summarize them. */
+  readonly parts: Map<number, readonly StoredObject[]>;
+  /** The rounds that it has stored. */
+  readonly written: Map<number, { readonly bytes: number; readonly hash: string }>;
+}
+
 /** One look at whether the objects of backups and moments exist. It lists each folder once, and reads few objects. */
 export class Presence {
   /** Estimated number of requests so far. */
   requests = 0;
   private readonly rounds: RoundStore;
-  private readonly readParts: Map<number, readonly StoredObject[]> | null;
+  private readonly known: KnownRounds | null;
   private readonly listings = new Map<string, Map<string, number>>();
 
-  /**
-   * Earlier releases did not summarize a round's parts. Such rounds are read only if `readParts` is given, which
-   * remembers the parts from one look to the next.
-   */
-  constructor(rounds: RoundStore, readParts: Presence["readParts"] = null) {
+  /** Without `known`, the rounds of earlier releases are not read, so their parts are not checked. */
+  constructor(rounds: RoundStore, known: KnownRounds | null = null) {
     this.rounds = rounds;
-    this.readParts = readParts;
+    this.known = known;
   }
 
   /** Returns the objects that a backup lacks. */
@@ -78,18 +83,19 @@ export class Presence {
     const listed = [...sizes].flatMap(([name, bytes]) =>
       name.startsWith(prefix) ? { sha256: name.slice(prefix.length), bytes } : [],
     );
-    const isListed = sizes.has(roundName(number));
+    const [size = 0, written] = [sizes.get(roundName(number)), this.known?.written.get(number)];
+    const isListed = written === undefined ? size > 0 : size === written.bytes;
     const isSummarized = summary !== undefined && summary.since <= number;
-    if (isListed && (isSummarized ? partSum(listed) === (summary.sums[number] ?? 0) : this.readParts === null))
-      return [];
-    let parts = isListed ? this.readParts?.get(number) : undefined;
+    if (isListed && (isSummarized ? partSum(listed) === (summary.sums[number] ?? 0) : this.known === null)) return [];
+    let parts = isListed ? this.known?.parts.get(number) : undefined;
     if (parts === undefined) {
       this.requests++;
       const round = await this.rounds.find(number);
       if (round instanceof Damage) return [round];
-      if (round.kind === "end") return [new Damage(roundName(number), "foreign")];
+      if (round.kind === "end" || round.hash !== (written ?? round).hash)
+        return [new Damage(roundName(number), "foreign")];
       parts = round.parts;
-      this.readParts?.set(number, parts);
+      this.known?.parts.set(number, parts);
     }
     const found: Damage[] = [];
     for (const part of parts) {
@@ -112,8 +118,8 @@ export class Presence {
   }
 
   private async listing(folder: string): Promise<Map<string, number>> {
-    const known = this.listings.get(folder);
-    if (known !== undefined) return known;
+    const listed = this.listings.get(folder);
+    if (listed !== undefined) return listed;
     const sizes = await this.rounds.repository.store.list(folder);
     this.requests += Math.max(1, Math.ceil(sizes.size / NAMES_PER_REQUEST));
     // Rounds are visited in order, so their earlier folders only take memory.

@@ -14,6 +14,7 @@ import { holdAfter } from "./holds.js";
 import { LogTail, newEntry } from "./log-tail.js";
 import { foundationOf } from "./moment.js";
 import { Parts } from "./parts.js";
+import type { KnownRounds } from "./presence.js";
 import { type NewBase, rebase } from "./rebase.js";
 import {
   type Chain,
@@ -66,6 +67,7 @@ export class RoundWriter {
   /** The highest round that is known to lack an object, so that no new chain may build on it; 0 if there is none. */
   lostRound = 0;
   readonly rounds: RoundStore;
+  readonly written: KnownRounds["written"] = new Map();
   private readonly context: WriterContext;
   private readonly logReader: LogReader;
   private readonly reader: RoundReader;
@@ -184,6 +186,7 @@ export class RoundWriter {
     if (!(await persist(() => rounds.append(number, bytes)))) throw (await this.findEnd()) ?? this.displacedFailure();
     if (this.isFirst && !(await rounds.isConditional())) this.context.warn(unconditionalText(rounds));
     this.isFirst = false;
+    this.written.set(number, { bytes: bytes.length, hash: hashOf(bytes) });
     this.state = { base: state.base, chain, image, logs };
     [this.last, this.next, this.wasIdle] = [{ ...round, hash: hashOf(bytes) }, number + 1, isIdle];
     return round;

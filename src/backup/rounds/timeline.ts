@@ -58,16 +58,19 @@ export class Timeline {
     const head = await rounds.head(Math.max(0, ...[...byBase.values()].map(({ last }) => last)));
     if (head.round !== null) byBase.set(head.round.chain.base, head.round.chain);
     const ids = byBase.size === 0 ? [] : await repository.ids();
-    const chains = [...byBase.values()].sort((a, b) => a.base - b.base);
+    // Of two writers, the one with the earlier base may have outlasted the other.
+    const chains = [...byBase.values()].sort((a, b) => a.last - b.last || a.base - b.base);
     const unsummarized = ids.filter((id) => !names.includes(chainName(id)));
     for (let at = chains.length - 1; at >= 0; at--) {
-      const before = await Timeline.chainBetween(rounds, chains[at - 1], chains[at], unsummarized);
+      const unknown = unsummarized.filter((id) => !chains.some(({ base }) => base === id));
+      const before = await Timeline.chainBetween(rounds, chains[at - 1], chains[at], unknown);
       if (before === null) continue;
       if (before.base === chains[at - 1]?.base) chains[at - 1] = before;
       else chains.splice(at++, 0, before);
     }
-    const recovered = chains.filter(({ base }) => unsummarized.includes(base));
-    return new Timeline(rounds, head, { chains, damaged, recovered }, ids);
+    const whole = chains.map((chain, at) => Timeline.withLostRounds(chain, chains.at(at + 1), ids));
+    const recovered = whole.filter(({ base }) => unsummarized.includes(base));
+    return new Timeline(rounds, head, { chains: whole, damaged, recovered }, ids);
   }
 
   /**
@@ -80,16 +83,22 @@ export class Timeline {
     next: Chain,
     candidates: readonly number[],
   ): Promise<Chain | null> {
-    const between = candidates.filter((id) => id > (previous?.base ?? 0) && id < next.base);
-    if (previous !== undefined) between.push(previous.base);
-    const [above, last] = [previous?.last ?? 0, (next.spans[0]?.first ?? next.last + 1) - 1];
+    const bases = candidates.concat(previous?.base ?? []);
+    const [above, last] = [previous?.last ?? 0, firstOwnRound(next) - 1];
     // The last rounds may be missing too.
-    for (let number = last; between.length > 0 && number > Math.max(above, last - MAX_SKIPPED_ROUNDS); number--) {
+    for (let number = last; bases.length > 0 && number > Math.max(above, last - MAX_SKIPPED_ROUNDS); number--) {
       const found = await rounds.find(number);
       if (found instanceof Damage) continue;
-      return found.kind === "round" && between.includes(found.chain.base) ? found.chain : null;
+      return found.kind === "round" && bases.includes(found.chain.base) ? found.chain : null;
     }
     return null;
+  }
+
+  /** If no backup between two chains has been removed, the numbers between them are rounds that the first has lost. */
+  static withLostRounds(chain: Chain, next: Chain | undefined, ids: readonly number[]): Chain {
+    if (next === undefined || firstOwnRound(next) <= chain.last + 1) return chain;
+    const between = ids.filter((id) => id > chain.base && id < next.base);
+    return between.length === next.base - chain.base - 1 ? { ...chain, last: firstOwnRound(next) - 1 } : chain;
   }
 
   get spans(): Span[] {
@@ -137,6 +146,11 @@ export class Timeline {
   private async lastIn(span: Span, timeMs: number): Promise<Stored<Round>> {
     const { rounds } = this;
     if (span.to < timeMs) this.requireSummaryAfter(span);
+    for (const { spans, last } of this.live) {
+      const end = spans.at(-1);
+      // A lost round may be the better moment.
+      if (end !== undefined && end.last < last && end.last >= span.last && end.to < timeMs) await rounds.read(last);
+    }
     if (span.to <= timeMs) return rounds.read(span.last);
     let found = await rounds.read(span.first);
     let damage: Damage | null = null;
@@ -186,6 +200,10 @@ export class Timeline {
     const manifest = await this.rounds.repository.manifest(base);
     return manifest === null || [manifestName(base), ...objectsOf(manifest).map(objectName)].includes(object);
   }
+}
+
+function firstOwnRound({ spans, last }: Chain): number {
+  return spans.at(0)?.first ?? last + 1;
 }
 
 /** Time without a round that counts as an outage, beyond the writer's interval, in ms. */
