@@ -220,5 +220,14 @@ test("a writer notices that another has taken the number of its lost round, and 
   await stop();
   assert.match(said.join("\n"), /0001 is from another backup. The newest moments cannot be restored/);
   store.objects.delete(chainName(1));
-  assert.deepEqual([await chosen(written[1].takenAt), await rounds.restored()], [2, "a=1 b=2"]);
+  await assert.rejects(chosen(written[1].takenAt), /0001 is from another backup/);
+  assert.equal(await rounds.restored(), "a=1 b=2");
+});
+
+test("--at refuses a later round that has taken the number of the listed one", async () => {
+  const rounds = await RoundsScene.start();
+  const first = await rounds.base();
+  await rounds.write("a=1").then(() => rounds.round());
+  rounds.store.objects.set(roundName(1), seal({ ...first, takenAt: first.takenAt + 5000 }));
+  await assert.rejects(rounds.restored({ at: first.takenAt }), { message: `${roundName(1)} is from another backup.` });
 });

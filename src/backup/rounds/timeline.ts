@@ -10,6 +10,7 @@ import {
   isValidChain,
   momentText,
   type Round,
+  roundName,
   roundNumberOf,
   type Span,
   type Stored,
@@ -151,8 +152,8 @@ export class Timeline {
       // A lost round may be the better moment.
       if (end !== undefined && end.last < last && end.last >= span.last && end.to < timeMs) await rounds.read(last);
     }
-    if (span.to <= timeMs) return rounds.read(span.last);
-    let found = await rounds.read(span.first);
+    if (span.to <= timeMs) return this.roundOf(span.last, span.to);
+    let found = await this.roundOf(span.first, span.from);
     let damage: Damage | null = null;
     for (let above = span.last; above - found.number > 1; ) {
       const middle = Math.floor((found.number + above) / 2);
@@ -163,6 +164,13 @@ export class Timeline {
     }
     if (damage !== null && found.takenAt < timeMs) throw damage;
     return found;
+  }
+
+  /** Returns a round that a summary names. After its loss, another writer may have taken its number. */
+  private async roundOf(number: number, takenAt: number): Promise<Stored<Round>> {
+    const round = await this.rounds.read(number);
+    if (round.takenAt !== takenAt) throw new Damage(roundName(number), "foreign");
+    return round;
   }
 
   /** Throws a `Damage` if the summary that follows a span is damaged, because it may have a better moment. */
