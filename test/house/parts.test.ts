@@ -90,6 +90,18 @@ test("a failing seed outlasts a clean batch, until it names a test or an open fa
   assert.deepEqual(open(), ["530", "507"]);
 });
 
+test("a failing seed of the backups is open with its own command, and leaves the simulator's rate alone", {
+  skip,
+}, (context) => {
+  const { cwd, write, commit, results, page } = repository(context);
+  mkdirSync(join(cwd, "dist/test/sim/backup-search"), { recursive: true });
+  commit();
+  write("dist/test/sim/backup-search/main.js", 'console.log("seed 507: lost\\n100 seeds, 1 failed")');
+  results("simulate", "--backups", "--from", "500", "--seeds", "100");
+  assert.match(page(), /Of 0 recorded seeds .* Open failures:\n\n- `npm run sim -- --seed 507 --backups`/);
+  assert.match(results("obstacles").stdout, /^backups has an open failure: npm run sim -- --seed 507 --backups$/m);
+});
+
 test("a part that is missing, has failed, is old or has an open failure is an obstacle to a release", {
   skip,
 }, (context) => {
