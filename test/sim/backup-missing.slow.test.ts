@@ -231,3 +231,21 @@ test("--at refuses a later round that has taken the number of the listed one", a
   rounds.store.objects.set(roundName(1), seal({ ...first, takenAt: first.takenAt + 5000 }));
   await assert.rejects(rounds.restored({ at: first.takenAt }), { message: `${roundName(1)} is from another backup.` });
 });
+
+test("a restarted writer notices that an earlier round of its chain was replaced", async () => {
+  const rounds = await RoundsScene.start();
+  const first = await rounds.base();
+  const second = await rounds.write("a=1").then(() => rounds.round());
+  await rounds.write("b=2").then(() => rounds.round());
+  await rounds.scene.simulated.pass(30_000);
+  rounds.store.objects.set(roundName(2), seal({ ...second, pieces: [] }));
+  rounds.store.beforePut = (name) => (name.startsWith("objects/") ? Promise.reject(new Failure("No.")) : undefined);
+  const { said, stop } = await rounds.run();
+  await rounds.scene.simulated.pass(1000);
+  assert.match(said[0], /0002 is from another backup/);
+  assert.ok((await ageOf(rounds)) >= rounds.admin.runtime.wallMs() - first.takenAt - 100);
+  rounds.store.beforePut = () => undefined;
+  await rounds.scene.simulated.pass(30_000);
+  await stop();
+  assert.equal(await rounds.restored(), "a=1 b=2");
+});

@@ -4,7 +4,7 @@ import { type Damage, stampOf } from "../repository.js";
 import type { Service } from "../service.js";
 import { STAMP } from "../store.js";
 import { distinct, type KnownRounds, lastPresentMoment, Presence } from "./presence.js";
-import { type Chain, chainName, momentText, type Round, seal } from "./round.js";
+import { type Chain, chainName, momentText, type Round, roundNumberOf, seal } from "./round.js";
 import type { RoundStore } from "./round-store.js";
 import { Timeline } from "./timeline.js";
 
@@ -41,8 +41,8 @@ export class Audit {
   /** The base of the earlier chain that was checked last. */
   private earlierBase = 0;
 
-  constructor(context: AuditContext, rounds: RoundStore, written: KnownRounds["written"]) {
-    this.known = { parts: new Map(), written };
+  constructor(context: AuditContext, rounds: RoundStore, known: KnownRounds) {
+    this.known = known;
     this.context = context;
     this.rounds = rounds;
   }
@@ -63,23 +63,25 @@ export class Audit {
     }
     service.warn("missing", `${missingText(missing)} The newest moments cannot be restored, so a new base follows.`);
     onMissing(missing);
-    await this.reportWhatIsLeft();
+    await this.reportWhatIsLeft(missing);
   }
 
   /** Throws a `LastMomentLost` unless the objects of a writer's last round exist. */
   async checkLast({ chain, takenAt }: Round): Promise<void> {
     const missing = await this.missingIn(chain);
     if (missing.length === 0) return;
-    await this.reportWhatIsLeft();
+    await this.reportWhatIsLeft(missing);
     throw new LastMomentLost(
       `Stopped. The last moment, ${momentText(takenAt)}, cannot be restored. ${missingText(missing)}`,
       "Start `holdfast backup run` again, and it makes a new base.",
     );
   }
 
-  async reportWhatIsLeft(): Promise<void> {
+  /** `found` has what a check has shown. A listing alone would not show that a round was replaced. */
+  async reportWhatIsLeft(found: readonly Damage[] = []): Promise<void> {
+    const below = Math.min(...found.map(({ object }) => roundNumberOf(object) || Number.POSITIVE_INFINITY));
     const { live } = await Timeline.read(this.rounds.repository);
-    await this.context.report(await lastPresentMoment(this.rounds, live));
+    await this.context.report(await lastPresentMoment(this.rounds, live, below));
   }
 
   /** Records how far a chain has got. Otherwise nothing would show that its last rounds are missing. */
@@ -122,8 +124,7 @@ export class Audit {
     const { service, intervalMs } = this.context;
     const startMs = service.monotonicMs();
     [this.dueMs, this.brokenBase] = [startMs + PAUSE_MS.min, 0];
-    for (const known of [this.known.parts, this.known.written])
-      for (const number of known.keys()) if (number < chain.first) known.delete(number);
+    for (const number of this.known.keys()) if (number < chain.first) this.known.delete(number);
     await this.restoreStamp();
     const presence = new Presence(this.rounds, this.known);
     const missing = await presence.missingInChain(chain);

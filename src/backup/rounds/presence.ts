@@ -1,7 +1,19 @@
 import { type Manifest, objectsOf, type StoredObject } from "../../admin/backup/manifest.js";
+import { inParallel } from "../parallel.js";
 import { Damage, manifestName, objectName } from "../repository.js";
 import { OBJECTS } from "../store.js";
-import { type Chain, partName, partSum, roundFolder, roundName, roundNumberOf, type Span } from "./round.js";
+import {
+  type Chain,
+  partName,
+  partSum,
+  ROUNDS_PER_FOLDER,
+  type Round,
+  roundFolder,
+  roundName,
+  roundNumberOf,
+  type Span,
+  type Stored,
+} from "./round.js";
 import type { RoundStore } from "./round-store.js";
 
 /** Number of missing objects after which the search in a base, or in its rounds, ends. Each costs a request. */
@@ -14,23 +26,25 @@ export interface PresentMoments {
   readonly missing: readonly Damage[];
 }
 
-/** What a writer remembers of its rounds, by their numbers. */
-export interface KnownRounds {
-  /** The parts of the rounds that were read. Earlier releases did not summarize them. */
-  readonly parts: Map<number, readonly StoredObject[]>;
-  /** The rounds that it has stored. */
-  readonly written: Map<number, { readonly bytes: number; readonly hash: string }>;
+/** What a writer remembers of a round that it has stored or read. */
+export interface KnownRound extends Pick<Stored<Round>, "hash" | "previous" | "parts"> {
+  readonly bytes: number;
 }
+
+export type KnownRounds = Map<number, KnownRound>;
 
 /** One look at whether the objects of backups and moments exist. It lists each folder once, and reads few objects. */
 export class Presence {
-  /** Estimated number of requests so far. */
+  /** Estimated number of the requests that another look would repeat. */
   requests = 0;
   private readonly rounds: RoundStore;
   private readonly known: KnownRounds | null;
   private readonly listings = new Map<string, Map<string, number>>();
 
-  /** Without `known`, the rounds of earlier releases are not read, so their parts are not checked. */
+  /**
+   * With `known`, each round that it lacks is read once and added, and must belong to its successor. Otherwise only the
+   * chain's summary is compared with the listings.
+   */
   constructor(rounds: RoundStore, known: KnownRounds | null = null) {
     this.rounds = rounds;
     this.known = known;
@@ -57,8 +71,11 @@ export class Presence {
         ? await this.missingInBackup(base)
         : [new Damage(manifestName(chain.base), base === null ? "damaged or missing" : "foreign")];
     const inRounds: Damage[] = [];
-    for (let number = chain.first; number <= chain.last && inRounds.length < MAX_FOUND; number++)
-      inRounds.push(...(await this.missingInRound(number, chain)));
+    for (let from = chain.first; from <= chain.last && inRounds.length < MAX_FOUND; ) {
+      const to = Math.min(chain.last + 1, from - (from % ROUNDS_PER_FOLDER) + ROUNDS_PER_FOLDER);
+      inRounds.push(...(await this.missingInFolder(chain, from, to)));
+      from = to;
+    }
     return [...inBase, ...inRounds];
   }
 
@@ -77,28 +94,39 @@ export class Presence {
     return [...whole, { ...broken, last: before.number, to: before.takenAt }];
   }
 
-  private async missingInRound(number: number, { parts: summary }: Chain): Promise<Damage[]> {
-    const sizes = await this.listing(roundFolder(number));
-    const prefix = `${roundName(number)}.`;
-    const listed = [...sizes].flatMap(([name, bytes]) =>
-      name.startsWith(prefix) ? { sha256: name.slice(prefix.length), bytes } : [],
-    );
-    const [size = 0, written] = [sizes.get(roundName(number)), this.known?.written.get(number)];
-    const isListed = written === undefined ? size > 0 : size === written.bytes;
-    const isSummarized = summary !== undefined && summary.since <= number;
-    if (isListed && (isSummarized ? partSum(listed) === (summary.sums[number] ?? 0) : this.known === null)) return [];
-    let parts = isListed ? this.known?.parts.get(number) : undefined;
-    if (parts === undefined) {
-      this.requests++;
-      const round = await this.rounds.find(number);
-      if (round instanceof Damage) return [round];
-      if (round.kind === "end" || round.hash !== (written ?? round).hash)
-        return [new Damage(roundName(number), "foreign")];
-      parts = round.parts;
-      this.known?.parts.set(number, parts);
+  /** Checks the rounds `[from, to)`, which share a folder. */
+  private async missingInFolder(chain: Chain, from: number, to: number): Promise<Damage[]> {
+    const sizes = await this.listing(roundFolder(from));
+    const numbers = Array.from({ length: to - from }, (_, at) => from + at);
+    const found = new Map<number, Damage[]>();
+    await inParallel(numbers, this.rounds.repository.store.lanes ?? 1, async (number) => {
+      if (this.known !== null || !seemsWhole(number, chain, sizes))
+        found.set(number, await this.missingInRound(number, sizes));
+    });
+    return numbers.flatMap((number) => [
+      ...(number > chain.first && this.isReplaced(number - 1) ? [new Damage(roundName(number - 1), "foreign")] : []),
+      ...(found.get(number) ?? []),
+    ]);
+  }
+
+  /** Another writer may have taken the number of a lost round. Only the successor shows that. */
+  private isReplaced(number: number): boolean {
+    const [round, next] = [this.known?.get(number), this.known?.get(number + 1)];
+    return round !== undefined && next !== undefined && next.previous !== round.hash;
+  }
+
+  private async missingInRound(number: number, sizes: ReadonlyMap<string, number>): Promise<Damage[]> {
+    const bytes = sizes.get(roundName(number)) ?? 0;
+    let round = this.known?.get(number);
+    if (round?.bytes !== bytes || bytes === 0) {
+      const read = await this.rounds.find(number);
+      if (read instanceof Damage) return [read];
+      if (read.kind === "end" || read.hash !== (round ?? read).hash) return [new Damage(roundName(number), "foreign")];
+      round = { bytes, hash: read.hash, previous: read.previous, parts: read.parts };
+      this.known?.set(number, round);
     }
     const found: Damage[] = [];
-    for (const part of parts) {
+    for (const part of round.parts) {
       const name = partName(number, part);
       if (sizes.get(name) !== part.bytes) found.push(...(await this.confirm(name, part)));
     }
@@ -127,6 +155,17 @@ export class Presence {
     this.listings.set(folder, sizes);
     return sizes;
   }
+}
+
+/** Returns whether a listing has a round, and the parts that its chain has summarized. */
+function seemsWhole(number: number, { parts }: Chain, sizes: ReadonlyMap<string, number>): boolean {
+  if (!sizes.get(roundName(number))) return false;
+  if (parts === undefined || number < parts.since) return true;
+  const prefix = `${roundName(number)}.`;
+  const listed = [...sizes].flatMap(([name, bytes]) =>
+    name.startsWith(prefix) ? { sha256: name.slice(prefix.length), bytes } : [],
+  );
+  return partSum(listed) === (parts.sums[number] ?? 0);
 }
 
 /** Returns the moments of a place whose objects exist, and what the others lack. */

@@ -67,7 +67,7 @@ export class RoundWriter {
   /** The highest round that is known to lack an object, so that no new chain may build on it; 0 if there is none. */
   lostRound = 0;
   readonly rounds: RoundStore;
-  readonly written: KnownRounds["written"] = new Map();
+  readonly known: KnownRounds = new Map();
   private readonly context: WriterContext;
   private readonly logReader: LogReader;
   private readonly reader: RoundReader;
@@ -186,7 +186,7 @@ export class RoundWriter {
     if (!(await persist(() => rounds.append(number, bytes)))) throw (await this.findEnd()) ?? this.displacedFailure();
     if (this.isFirst && !(await rounds.isConditional())) this.context.warn(unconditionalText(rounds));
     this.isFirst = false;
-    this.written.set(number, { bytes: bytes.length, hash: hashOf(bytes) });
+    this.known.set(number, { bytes: bytes.length, hash: hashOf(bytes), previous: round.previous, parts });
     this.state = { base: state.base, chain, image, logs };
     [this.last, this.next, this.wasIdle] = [{ ...round, hash: hashOf(bytes) }, number + 1, isIdle];
     return round;

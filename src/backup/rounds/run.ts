@@ -87,7 +87,7 @@ class Run {
     this.writer = writer;
     this.room = room;
     const [report, onMissing] = [this.report.bind(this), this.replaceMissing.bind(this)];
-    this.audit = new Audit({ service, intervalMs, report, onMissing }, writer.rounds, writer.written);
+    this.audit = new Audit({ service, intervalMs, report, onMissing }, writer.rounds, writer.known);
     const ageMs = writer.base === null ? baseIntervalMs : Math.abs(nowMs - writer.base.takenAt);
     this.baseDueMs = service.monotonicMs() + baseIntervalMs - ageMs;
   }
