@@ -1,24 +1,27 @@
 import { createHash } from "node:crypto";
-import { existsSync, readlinkSync, statSync } from "node:fs";
-import { readdir, rm, writeFile } from "node:fs/promises";
+import { existsSync, readlinkSync, type Stats, statSync } from "node:fs";
+import { lchown, readdir, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { asFailure } from "../cluster/system-failure.js";
 import { isOutOfSpace } from "../core/base/system-error.js";
 import type { DiskLock } from "../core/ports/index.js";
 import { lockDirectory } from "../runtime/disk/directory-lock.js";
 import { makeDirectoriesDurably } from "../runtime/disk/durable-files.js";
 import { Failure, messageOf } from "../runtime/failure.js";
-import { DirectoryObjects } from "../runtime/objects/directory-objects.js";
+import { DirectoryObjects, unless } from "../runtime/objects/directory-objects.js";
 import { clearInterval, setInterval } from "../runtime/time/real-time.js";
 import { ObjectBackups } from "./object-backups.js";
-import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, STAMP } from "./store.js";
+import { ownerOfManifests } from "./repository.js";
+import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, MANIFESTS, PlaceFull, PlaceGone, STAMP } from "./store.js";
 
 const NETWORK_NAMESPACE = "/proc/self/ns/net";
 
+type Owner = Pick<Stats, "uid" | "gid">;
+
 /** Keeps backups in a directory. Only the owner can read them, because they hold records and credentials. */
 export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
-  private hasSeenStamp = false;
+  private hasSeenBackups = false;
 
   constructor(path: string) {
     // Instead of each write, a rotation verifies the objects that replace those which it removes.
@@ -31,7 +34,7 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
       await makeDirectoriesDurably(path, 0o700);
       const names = await readdir(path);
       const foreign = names.find((name) => !name.startsWith(".") && name !== "lost+found" && name !== `${STAMP}.tmp`);
-      if (foreign !== undefined && !names.includes(STAMP)) {
+      if (foreign !== undefined && !names.includes(STAMP) && !(await this.hasManifests(names))) {
         throw new Failure(
           `${path} is not a backup directory: it contains ${foreign}, but no ${STAMP}.`,
           "Choose an empty or new directory.",
@@ -43,6 +46,43 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
         throw (error as { code?: string }).code === "ELOCKED" ? this.busyFailure("Wait until it has ended.") : error;
       }
     });
+  }
+
+  override async put(name: string, bytes: Uint8Array): Promise<void> {
+    const owner = this.otherOwner();
+    await super.put(name, bytes);
+    await this.handOver(name, owner);
+  }
+
+  override async putNew(name: string, bytes: Uint8Array): Promise<boolean> {
+    const isNew = await super.putNew(name, bytes);
+    if (isNew) await this.handOver(name, this.otherOwner());
+    return isNew;
+  }
+
+  /** Returns the owner of the backups if root is writing among another user's; otherwise null. */
+  private otherOwner(): Owner | null {
+    if (process.geteuid?.() !== 0) return null;
+    // The directory's owner may be somebody who must not read them.
+    const found = [STAMP, MANIFESTS].map((name) => join(this.location, name)).find((path) => existsSync(path));
+    const stats = found === undefined ? undefined : statSync(found, { throwIfNoEntry: false });
+    return stats === undefined || stats.uid === 0 ? null : stats;
+  }
+
+  /** Gives a file and its folders to `owner`, who would otherwise be locked out. */
+  private async handOver(name: string, owner: Owner | null): Promise<void> {
+    if (owner === null) return;
+    let path = this.location;
+    for (const part of name.split("/")) {
+      path = join(path, part);
+      // Not every file system has owners.
+      await this.at(name, () => unless(["ENOENT", "EPERM", "ENOTSUP"], lchown(path, owner.uid, owner.gid)));
+    }
+  }
+
+  private async hasManifests(names: readonly string[]): Promise<boolean> {
+    const isFolder = names.includes(MANIFESTS) && statSync(join(this.location, MANIFESTS)).isDirectory();
+    return isFolder && (await ownerOfManifests(this)) !== null;
   }
 
   /** Excludes writers on other machines and in other containers, which do not see `lock`. */
@@ -59,6 +99,7 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
     try {
       // On a full disk, the lease is empty or missing. The lock's file has just been written too.
       await fits(this.at("", renew));
+      for (const name of [".lock", basename(own)]) await this.handOver(name, this.otherOwner());
       // Both times come from the file system, so the machines' clocks need not agree.
       const expiredMs = statSync(existsSync(own) ? own : join(this.location, ".lock")).mtimeMs - LEASE_MS;
       for (const name of await readdir(this.location)) {
@@ -77,10 +118,13 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
 
   /** A mount point without its volume would seem to have no new rounds, and would take them onto another disk. */
   protected override async at<R>(name: string, operation: () => Promise<R>): Promise<R> {
-    const hasStamp = existsSync(join(this.location, STAMP));
-    if (this.hasSeenStamp && !hasStamp)
-      throw new Failure(`${STAMP} has disappeared from ${this.location}.`, "Check that its volume is mounted.");
-    this.hasSeenStamp = hasStamp;
+    const hasBackups = [STAMP, MANIFESTS].some((each) => existsSync(join(this.location, each)));
+    if (this.hasSeenBackups && !hasBackups)
+      throw new PlaceGone(
+        `Every backup has disappeared from ${this.location}.`,
+        "Check that its volume is mounted. If the files were deleted, start the command again.",
+      );
+    this.hasSeenBackups = hasBackups;
     return super.at(name, operation);
   }
 

@@ -3,7 +3,7 @@ import { encodeManifest, type Manifest, objectsOf, type StoredObject, sha256Of }
 import { assert } from "../core/base/assert.js";
 import { Failure } from "../runtime/failure.js";
 import { inParallel } from "./parallel.js";
-import { manifestName, objectName, Repository, stampOf } from "./repository.js";
+import { manifestName, objectName, ownerOfManifests, Repository, stampOf } from "./repository.js";
 import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.js";
 import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.js";
 import { chainName } from "./rounds/round.js";
@@ -70,9 +70,11 @@ export class RepositoryWriter {
     clusterId: string,
     work: (writer: RepositoryWriter) => Promise<R>,
   ): Promise<R> {
-    if ((await store.get(STAMP)) === null) await store.put(STAMP, Buffer.from(`${stampOf(clusterId)}\n`));
+    if ((await store.get(STAMP)) === null && (await ownerOfManifests(store)) === null)
+      await store.put(STAMP, Buffer.from(`${stampOf(clusterId)}\n`));
     const writer = new RepositoryWriter(await Repository.open(store));
     requireOwner(writer.repository, clusterId);
+    if (writer.repository.lacksStamp) await fits(writer.record(await writer.repository.ids()));
     await writer.becomeLatest();
     try {
       return await work(writer);

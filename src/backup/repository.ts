@@ -27,8 +27,11 @@ export class Damage extends Failure {
 export class Repository {
   readonly store: BackupStore;
   readonly clusterId: string;
+  /** Whether the stamp was missing, so that the cluster's id comes from a manifest. */
+  readonly lacksStamp: boolean;
 
-  private constructor(store: BackupStore, clusterId: string) {
+  private constructor(store: BackupStore, clusterId: string, lacksStamp = false) {
+    this.lacksStamp = lacksStamp;
     this.store = store;
     this.clusterId = clusterId;
   }
@@ -36,6 +39,8 @@ export class Repository {
   static async open(store: BackupStore): Promise<Repository> {
     const bytes = await store.get(STAMP);
     if (bytes === null) {
+      const owner = await ownerOfManifests(store);
+      if (owner !== null) return new Repository(store, owner, true);
       const advice = "Use the directory or URL that you passed to `holdfast backup create` or `run`.";
       throw new Failure(`${store.location} contains no backups: ${STAMP} is missing.`, advice);
     }
@@ -109,6 +114,16 @@ export class Repository {
     const sizes = await this.store.list(OBJECTS);
     return (object) => sizes.get(objectName(object)) === object.bytes;
   }
+}
+
+/** Returns the cluster id in a place's newest intact manifest; null if it has none. */
+export async function ownerOfManifests(store: BackupStore): Promise<string | null> {
+  for (const name of [...(await store.list(MANIFESTS)).keys()].sort().reverse()) {
+    const bytes = /\/\d{6,15}\.json$/.test(name) ? await store.get(name) : null;
+    const manifest = bytes && parseManifest(bytes);
+    if (manifest !== null) return manifest.clusterId;
+  }
+  return null;
 }
 
 export function decodeImage(bytes: Uint8Array, { id, release }: Manifest): MetadataImage {

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Cut, CutSource } from "../admin/backup/cut.js";
 import { counted, formatBytes } from "../core/base/text.js";
+import { durationText } from "../core/server/health/findings.js";
 import { Failure } from "../runtime/failure.js";
 import { type Removal, RepositoryWriter, removeReserve } from "./repository-writer.js";
 import type { Expiry } from "./rounds/expiry.js";
@@ -11,6 +12,8 @@ import { type BackupStore, PlaceFull, RESERVE } from "./store.js";
 const RESERVE_BYTES = 64 * 1024;
 /** Time between two attempts to free a full place, in ms. */
 const FREEING_MS = 10_000;
+/** Delay of the removals by a slow clock that is worth a warning, in ms. */
+const MAX_LAG_MS = 300_000;
 
 export interface RoomOptions {
   readonly source: CutSource;
@@ -50,6 +53,11 @@ export class Room {
   /** Removes the moments that `--keep-for` gives up at a cut, and the objects that nothing needs. */
   async removeExpired({ earliestMs: nowMs, takenAt }: Cut, isFull = false): Promise<void> {
     const { store, keepMs, service } = this.options;
+    if (Number.isFinite(keepMs) && takenAt - nowMs > MAX_LAG_MS)
+      service.warn(
+        "clock",
+        `The clock of this machine or of a broker is ${durationText(Math.round((takenAt - nowMs) / 60_000) * 60_000)} behind. --keep-for goes by that clock, so moments stay that much longer.`,
+      );
     const times = { keepMs, nowMs, takenAt, ...this.doubtOfClock() };
     const reason = { kind: "expiry", ...times, isFull, unrecorded: this.unrecorded } as const;
     const removal = await RepositoryWriter.locked(store, this.clusterId, (writer) => writer.remove(reason));

@@ -5,6 +5,7 @@ import { S3Error } from "../runtime/objects/s3-errors.js";
 import { S3Objects } from "../runtime/objects/s3-objects.js";
 import { clearInterval, setInterval } from "../runtime/time/real-time.js";
 import { ObjectBackups, PLAIN_NAME } from "./object-backups.js";
+import { ownerOfManifests } from "./repository.js";
 import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, STAMP } from "./store.js";
 
 /** Keeps backups under a prefix of an S3 bucket, in the same layout as in a directory. */
@@ -46,7 +47,7 @@ export class S3Store extends ObjectBackups<S3Objects> {
     const objects = await this.at("", () => client.list(prefix, 1000));
     // S3's own console marks an empty folder with an object of the folder's name.
     const foreign = objects.find(({ name }) => name !== "" && !name.startsWith("."));
-    if (foreign === undefined || (await this.get(STAMP)) !== null) return;
+    if (foreign === undefined || (await this.get(STAMP)) !== null || (await ownerOfManifests(this)) !== null) return;
     throw new Failure(
       `${this.location} is not a place for backups: it contains ${foreign.name}, but no ${STAMP}.`,
       "Choose a prefix that is not in use.",

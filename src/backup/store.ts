@@ -25,6 +25,9 @@ export interface BackupStore {
   lock(): Promise<() => Promise<void>>;
 }
 
+/** Thrown if a place that had backups is now empty or missing. */
+export class PlaceGone extends Failure {}
+
 /** Thrown if a disk is full, or a quota is used up. */
 export class PlaceFull extends Failure {}
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { chownSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
@@ -319,4 +319,37 @@ test("--at takes the time that list prints, and a folder that loses its volume t
   await store.list("objects");
   for (const name of readdirSync(directory)) rmSync(join(directory, name), { recursive: true });
   await assert.rejects(store.putNew("rounds/1", new Uint8Array(1)), /has disappeared from/);
+});
+
+test("backups without their stamp can be read, and only their own cluster stores it again", async (context) => {
+  const [own, other] = [await start(context, { topics: ["a"] }), await start(context, { topics: ["b"] })];
+  const directory = newDirectory();
+  const stamp = join(directory, "holdfast-backup.json");
+  await cli.out(...own.create(directory));
+  rmSync(stamp);
+  for (const command of [["list"], ["verify"], ["restore", "--data-dir", newDirectory()]]) {
+    const { code, stderr } = await cli.run(["backup", ...command, directory]);
+    assert.deepEqual([code, /holdfast-backup.json is missing/.test(stderr)], [0, true]);
+  }
+  await assertFails(other.create(directory), /holds backups of cluster/);
+  assert.ok(!readdirSync(directory).includes("holdfast-backup.json"));
+  assert.match(await cli.out(...own.create(directory)), /Created backup 2/);
+  assert.equal((await cli.run(["backup", "list", directory])).stderr, "");
+});
+
+test("root leaves the files of a place to its owner", {
+  skip: process.geteuid?.() !== 0 && "needs root",
+}, async (context) => {
+  const { create } = await start(context, { topics: ["a"] });
+  const directory = newDirectory();
+  const paths = (): string[] =>
+    readdirSync(directory, { recursive: true }).map((name) => join(directory, String(name)));
+  await cli.out(...create(directory));
+  for (const path of paths()) chownSync(path, 1234, 1235);
+  await cli.out(...create(directory));
+  await cli.out("backup", "remove", directory, "--id", "1", "--yes");
+  assert.deepEqual(
+    paths().filter((path) => statSync(path).uid !== 1234 || statSync(path).gid !== 1235),
+    [],
+  );
 });

@@ -63,6 +63,9 @@ test("create hides neither another place nor run, and a new directory for each b
   assert.deepEqual(await overdue(0, { location: "/tuesday" }), []);
   assert.deepEqual(await overdue(1, { location: "/tuesday", intervalMs: 5000 }), ["/tuesday"]);
   assert.deepEqual(await overdue(0, { location: "/tuesday" }), ["/tuesday"]);
+  assert.deepEqual(await overdue(0, { location: "/busy", intervalMs: 5000 }), ["/tuesday"]);
+  assert.deepEqual(await overdue(30, { location: "/busy" }), ["/tuesday"]);
+  assert.deepEqual(await overdue(0, { location: "/busy" }), ["/tuesday"]);
   await configure(rounds, { "holdfast.backup.interval.ms": null });
   assert.deepEqual((await look(rounds)).alerts, []);
 });
@@ -70,8 +73,12 @@ test("create hides neither another place nor run, and a new directory for each b
 test("a promoted cluster, and one with a report from the future, alert until they are backed up", async () => {
   const rounds = await RoundsScene.start();
   const round = await rounds.base();
-  for (const minutes of [-6, 120]) {
-    const records = lastReportOf({ ...round, takenAt: round.takenAt + minutes * MINUTE_MS });
+  const incomplete = { flaw: "t-0 had no leader", chain: { ...round.chain, spans: [] } };
+  for (const change of [
+    ...[-6, 120].map((minutes) => ({ takenAt: round.takenAt + minutes * MINUTE_MS })),
+    incomplete,
+  ]) {
+    const records = lastReportOf({ ...round, ...change });
     for (const { kind, value } of records)
       if (kind === "ConfigRecord") await configure(rounds, { [value.name]: value.value });
     assert.match((await look(rounds)).alerts.join(), /^The last complete backup is overdue: .* every 5 minutes/);
@@ -134,6 +141,13 @@ test("a writer whose clock is behind does not shorten the day for which a restor
   await rounds.do(() => createBackup(late, store, { keep: 1 }));
   await scene.backUp();
   assert.deepEqual([await scene.intact(), await reading.verify()], [[3], []]);
+});
+
+test("run warns if a clock that is behind delays --keep-for", async () => {
+  const rounds = await RoundsScene.start();
+  const { said, stop } = await rounds.run({ admin: await withClock(rounds, () => -48 * HOUR_MS), keepMs: HOUR_MS });
+  await stop();
+  assert.match(said.join(), /is 2 days behind. --keep-for goes by that clock/);
 });
 
 test("a standby's age grows although its last moment is dated in the future", () => {

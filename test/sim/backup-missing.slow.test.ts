@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { objectsOf } from "../../src/admin/backup/manifest.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { manifestName, objectName } from "../../src/backup/repository.js";
 import { presentMoments } from "../../src/backup/rounds/presence.js";
@@ -13,7 +14,7 @@ import {
   seal,
 } from "../../src/backup/rounds/round.js";
 import { verifyTimeline } from "../../src/backup/rounds/verification.js";
-import { STAMP } from "../../src/backup/store.js";
+import { PlaceGone, STAMP } from "../../src/backup/store.js";
 import { Failure } from "../../src/runtime/failure.js";
 import { RoundsScene } from "./backup-rounds-scene.js";
 
@@ -36,7 +37,6 @@ async function chunkOf(rounds: RoundsScene, id: number): Promise<string> {
 const VICTIMS: Record<string, (rounds: RoundsScene, written: readonly Round[]) => Promise<string> | string> = {
   manifest: () => manifestName(1),
   chunk: (rounds) => chunkOf(rounds, 1),
-  metadata: async (rounds) => objectName((await (await rounds.timeline()).rounds.repository.choose(1)).metadata),
   round: () => roundName(2),
   part(_, written) {
     const { number, parts } = written.find((round) => round.parts.length > 0) ?? assert.fail();
@@ -248,4 +248,32 @@ test("a restarted writer notices that an earlier round of its chain was replaced
   await rounds.scene.simulated.pass(30_000);
   await stop();
   assert.equal(await rounds.restored(), "a=1 b=2");
+});
+
+test("the missing metadata of a base is named and replaced, and takes no moment with it", async () => {
+  const rounds = await RoundsScene.start();
+  const { said, written, stop } = await rounds.run();
+  const name = objectName(objectsOf(await (await rounds.timeline()).rounds.repository.choose(1))[0]);
+  rounds.store.objects.delete(name);
+  assert.equal((await listed(rounds)).until, written[0].takenAt);
+  const text = new RegExp(`^${name} is missing. Only a restore of a base itself needs that`, "m");
+  assert.match((await verify(rounds)).join(), text);
+  await rounds.scene.simulated.pass(100_000);
+  assert.equal((await stop()).chain.base, 2);
+  assert.match(said.join("\n"), text);
+});
+
+test("run takes back its report while its whole place is gone", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, scene } = rounds;
+  const { stop } = await rounds.run();
+  await scene.simulated.pass(1000);
+  store.beforePut = () => Promise.reject(new PlaceGone("It is gone."));
+  await rounds.write("a=1");
+  await scene.simulated.pass(10_000);
+  assert.ok((await ageOf(rounds)) > 50 * 365 * 86_400_000);
+  store.beforePut = () => undefined;
+  await scene.simulated.pass(130_000);
+  assert.ok((await ageOf(rounds)) < 130_000);
+  await stop();
 });

@@ -152,6 +152,8 @@ test("a node that would found a second quorum is refused while it can still be p
     message: /Node 1 was promoted with controller 1, but this node has controller 2/,
     advice: /--no-initial-controllers/,
   });
+  const fixed = await (await Node.of(rounds, 3)).reach(1);
+  await assert.rejects(fixed.promote(), { advice: /with no controller.quorum.voters/ });
   await second.promote();
   assert.deepEqual(second.machine.contents()["/a"], first.machine.contents()["/a"]);
 });

@@ -3,7 +3,7 @@ import { Failure } from "../../runtime/failure.js";
 import { type Damage, stampOf } from "../repository.js";
 import type { Service } from "../service.js";
 import { STAMP } from "../store.js";
-import { distinct, type KnownRounds, lastPresentMoment, Presence } from "./presence.js";
+import { distinct, type KnownRounds, lastPresentMoment, NOT_NEEDED, Presence } from "./presence.js";
 import { type Chain, chainName, momentText, type Round, roundNumberOf, seal } from "./round.js";
 import type { RoundStore } from "./round-store.js";
 import { Timeline } from "./timeline.js";
@@ -25,7 +25,7 @@ export interface AuditContext {
   readonly service: Service;
   readonly intervalMs: number;
   /** Publishes the time of the newest complete moment whose objects exist; null if there is none. */
-  report(takenAt: number | null): Promise<void>;
+  report(takenAt: number | null): Promise<unknown>;
   /** Called with what the newest moments lack. */
   onMissing(missing: readonly Damage[]): void;
 }
@@ -118,6 +118,7 @@ export class Audit {
           `${missingText(missing)} Moments after backup ${chain.base} cannot be restored. \`holdfast backup list\` shows those that can.`,
         );
     }
+    if (presence.unneeded.length > 0) service.warn("metadata", unneededText(distinct(presence.unneeded)));
   }
 
   private async missingIn(chain: Chain): Promise<Damage[]> {
@@ -128,6 +129,10 @@ export class Audit {
     await this.restoreStamp();
     const presence = new Presence(this.rounds, this.known);
     const missing = await presence.missingInChain(chain);
+    if (presence.unneeded.length > 0) {
+      service.warn("metadata", unneededText(presence.unneeded));
+      this.context.onMissing(presence.unneeded);
+    }
     const spreadMs = (presence.requests + OTHER_REQUESTS) * ROUNDS_PER_REQUEST * intervalMs;
     this.dueMs = Math.max(this.dueMs, startMs + Math.min(spreadMs, PAUSE_MS.max));
     return distinct(missing);
@@ -145,4 +150,8 @@ function missingText(missing: readonly Damage[]): string {
   const named = missing.slice(0, MAX_NAMED).map(({ message }) => message);
   const more = missing.length - named.length;
   return [...named, ...(more > 0 ? [`The same goes for at least ${counted(more, "more object")}.`] : [])].join(" ");
+}
+
+function unneededText(missing: readonly Damage[]): string {
+  return `${missingText(missing)} ${NOT_NEEDED}`;
 }

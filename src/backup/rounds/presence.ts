@@ -20,6 +20,8 @@ import type { RoundStore } from "./round-store.js";
 const MAX_FOUND = 20;
 const NAMES_PER_REQUEST = 1000;
 
+export const NOT_NEEDED = "Only a restore of a base itself needs that, and the moments after it do not.";
+
 export interface PresentMoments {
   /** The moments whose objects all exist. */
   readonly spans: readonly Span[];
@@ -37,6 +39,8 @@ export type KnownRounds = Map<number, KnownRound>;
 export class Presence {
   /** Estimated number of the requests that another look would repeat. */
   requests = 0;
+  /** The missing metadata of the chains' bases. Rounds have their own, so no moment needs it. */
+  readonly unneeded: Damage[] = [];
   private readonly rounds: RoundStore;
   private readonly known: KnownRounds | null;
   private readonly listings = new Map<string, Map<string, number>>();
@@ -70,6 +74,7 @@ export class Presence {
       base?.restoredClusterId === chain.baseToken
         ? await this.missingInBackup(base)
         : [new Damage(manifestName(chain.base), base === null ? "damaged or missing" : "foreign")];
+    if (base !== null && inBase[0]?.object === objectName(base.metadata)) this.unneeded.push(...inBase.splice(0, 1));
     const inRounds: Damage[] = [];
     for (let from = chain.first; from <= chain.last && inRounds.length < MAX_FOUND; ) {
       const to = Math.min(chain.last + 1, from - (from % ROUNDS_PER_FOLDER) + ROUNDS_PER_FOLDER);

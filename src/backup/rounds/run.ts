@@ -11,7 +11,7 @@ import { RepositoryWriter, requireOwner } from "../repository-writer.js";
 import { requireRestorable } from "../restored-records.js";
 import { Room } from "../room.js";
 import type { Service } from "../service.js";
-import { type BackupStore, PlaceFull, STAMP } from "../store.js";
+import { type BackupStore, PlaceFull, PlaceGone, STAMP } from "../store.js";
 import { Audit } from "./audit.js";
 import type { NewBase } from "./rebase.js";
 import { momentText, type Round, roundNumberOf } from "./round.js";
@@ -52,10 +52,11 @@ export async function runBackup(options: RunOptions): Promise<Round> {
   requireOwner(repository, clusterId);
   const room = new Room(options, clusterId);
   const persist = async <R>(operation: () => Promise<R>): Promise<R> => {
-    for (; ; await service.pause(RETRY_MS)) {
+    for (let isGone = false; ; await service.pause(RETRY_MS)) {
       try {
         return await operation();
       } catch (error) {
+        if (error instanceof PlaceGone && !isGone) isGone = await report(options, null);
         if (!(error instanceof Failure) || error instanceof BackupEnded || service.isStopping) throw error;
         service.warn("round", error);
         if (error instanceof PlaceFull) await room.free();
@@ -65,6 +66,15 @@ export async function runBackup(options: RunOptions): Promise<Round> {
   const writer = await RoundWriter.resume({ ...options, persist, warn: service.say }, await Timeline.read(repository));
   await room.reserve();
   return new Run(options, writer, room, takenAt).run();
+}
+
+/** Tells the cluster the time of the place's newest moment. Returns false if it could not. */
+async function report(options: RunOptions, takenAt: number | null): Promise<boolean> {
+  const { service, source, baseAdmin, store, intervalMs } = options;
+  const own = { location: store.location, takenAt, intervalMs };
+  const warning = source.isForeign ? null : await reportBackup(baseAdmin, own);
+  if (warning !== null) service.warn("report", warning);
+  return warning === null;
 }
 
 class Run {
@@ -86,8 +96,12 @@ class Run {
     this.options = options;
     this.writer = writer;
     this.room = room;
-    const [report, onMissing] = [this.report.bind(this), this.replaceMissing.bind(this)];
-    this.audit = new Audit({ service, intervalMs, report, onMissing }, writer.rounds, writer.known);
+    const onMissing = this.replaceMissing.bind(this);
+    this.audit = new Audit(
+      { service, intervalMs, report: report.bind(null, options), onMissing },
+      writer.rounds,
+      writer.known,
+    );
     const ageMs = writer.base === null ? baseIntervalMs : Math.abs(nowMs - writer.base.takenAt);
     this.baseDueMs = service.monotonicMs() + baseIntervalMs - ageMs;
   }
@@ -155,13 +169,6 @@ class Run {
     // The next base stores this summary too, so the rounds wait for it.
     if (isDue || isLast) await this.audit.storeSummary(round.chain);
     if (isDue) void this.start("report", () => this.audit.check(round));
-  }
-
-  private async report(takenAt: number | null): Promise<void> {
-    const { service, source, baseAdmin, store, intervalMs } = this.options;
-    if (source.isForeign) return;
-    const warning = await reportBackup(baseAdmin, { location: store.location, takenAt, intervalMs });
-    if (warning !== null) service.warn("report", warning);
   }
 
   private replaceMissing(missing: readonly Damage[]): void {

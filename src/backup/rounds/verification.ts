@@ -1,8 +1,8 @@
 import { objectsOf } from "../../admin/backup/manifest.js";
 import type { Failure } from "../../runtime/failure.js";
 import { inParallel } from "../parallel.js";
-import { Damage, manifestName } from "../repository.js";
-import { distinct } from "./presence.js";
+import { Damage, manifestName, objectName } from "../repository.js";
+import { distinct, NOT_NEEDED } from "./presence.js";
 import { type Chain, partName, roundName } from "./round.js";
 import type { RoundStore } from "./round-store.js";
 import type { Timeline } from "./timeline.js";
@@ -12,7 +12,8 @@ export async function verifyTimeline(timeline: Timeline, onProgress: (bytes: num
   const { rounds, head } = timeline;
   const groups = timeline.damaged.map((name) => [new Damage(name, "damaged")]);
   const checked = new Set<string>();
-  for (const chain of timeline.live) groups.push(await verifyChain(rounds, chain, checked, onProgress));
+  const unneeded: Damage[] = [];
+  for (const chain of timeline.live) groups.push(await verifyChain(rounds, chain, { checked, unneeded }, onProgress));
   if (head.damage !== null) groups.push([head.damage]);
   const firsts = new Set(groups.map((group) => group[0]?.object));
   const problems: string[] = [];
@@ -20,14 +21,14 @@ export async function verifyTimeline(timeline: Timeline, onProgress: (bytes: num
     const advice = firsts.has(damage.object) ? ` ${((await timeline.explain(damage)) as Failure).advice}` : "";
     problems.push(damage.message + advice);
   }
-  return problems;
+  return [...problems, ...unneeded.map(({ message }) => `${message} ${NOT_NEEDED}`)];
 }
 
-/** `checked` has the hashes of the bases' objects that have been read. */
+/** `checked` has the hashes of the bases' objects that have been read, and `unneeded` gets their unusable metadata. */
 async function verifyChain(
   rounds: RoundStore,
   { base, baseToken, first, last }: Chain,
-  checked: Set<string>,
+  { checked, unneeded }: { readonly checked: Set<string>; readonly unneeded: Damage[] },
   onProgress: (bytes: number) => void,
 ): Promise<Damage[]> {
   const { repository } = rounds;
@@ -49,6 +50,8 @@ async function verifyChain(
       await check(repository.read(object, ""));
     });
   }
+  const at = manifest === null ? -1 : found.findIndex(({ object }) => object === objectName(manifest.metadata));
+  if (at >= 0) unneeded.push(...found.splice(at, 1));
   for (let number = first, hash = ""; number <= last; number++) {
     const round = await rounds.read(number).catch(collect);
     if (round !== null && hash !== "" && round.previous !== hash)

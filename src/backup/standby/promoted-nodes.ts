@@ -10,6 +10,8 @@ interface Entry {
   readonly nodeId: number;
   /** Empty if the node's config and options name no voters. */
   readonly controllers: readonly number[];
+  /** Whether options named these voters, so that no config can change them. */
+  readonly isFixed?: boolean;
   /** The users of --add-scram; null if the node is no controller, and so has no use for them. */
   readonly users: readonly string[] | null;
 }
@@ -55,10 +57,10 @@ export class PromotedNodes {
     const found: { problem: Failure; isFinal: boolean }[] = [];
     const rival = others.find((other) => differs(quorumOf(other), quorumOf(own)));
     if (rival !== undefined) {
-      const isFinal = (cluster.node.initialVoters ?? null) !== null;
+      const isFinal = own.isFixed === true || rival.isFixed === true;
       const text = `Node ${rival.nodeId} was promoted with ${nodesText("controller", rival.controllers)}, but this node has ${nodesText("controller", own.controllers)}, so they would not form one cluster.`;
       const advice = isFinal
-        ? "Give all nodes the same --initial-controllers, or this one --no-initial-controllers. --force promotes regardless."
+        ? "Give all nodes the same --initial-controllers, or this one --no-initial-controllers, with no controller.quorum.voters. --force promotes regardless."
         : "Give all nodes the same controller.quorum.voters before you start them.";
       found.push({ problem: new Failure(text, advice, ExitCode.usage), isFinal });
     }
@@ -73,5 +75,6 @@ export class PromotedNodes {
 }
 
 function entryOf({ node, controllers }: NewCluster, users: readonly string[]): Entry {
-  return { nodeId: node.nodeId, controllers, users: node.config?.isController ? users.toSorted() : null };
+  const isFixed = (node.initialVoters ?? null) !== null;
+  return { nodeId: node.nodeId, controllers, isFixed, users: node.config?.isController ? users.toSorted() : null };
 }

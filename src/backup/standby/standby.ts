@@ -1,4 +1,4 @@
-import { BACKUP_INTERVAL, BACKUP_TIME } from "../../core/base/backup-time.js";
+import { BACKUP_INTERVAL, BACKUP_TIME, NO_MOMENT } from "../../core/base/backup-time.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { ConfigResource } from "../../core/metadata/image.js";
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
@@ -187,9 +187,10 @@ export class Standby {
   }
 }
 
-/** The promoted moment is the new cluster's last backup, so the alert follows unless a new one is started. */
-export function lastReportOf({ takenAt, intervalMs }: Round): MetadataRecord[] {
-  return Object.entries({ [BACKUP_TIME]: takenAt, [BACKUP_INTERVAL]: intervalMs }).map(([name, value]) => ({
+/** The last complete moment is the new cluster's last backup, so the alert follows unless a new one is started. */
+export function lastReportOf({ takenAt, flaw, chain, intervalMs }: Round): MetadataRecord[] {
+  const timeMs = flaw === null ? takenAt : (chain.spans.findLast(({ isComplete }) => isComplete)?.to ?? NO_MOMENT);
+  return Object.entries({ [BACKUP_TIME]: timeMs, [BACKUP_INTERVAL]: intervalMs }).map(([name, value]) => ({
     kind: "ConfigRecord",
     version: 0,
     value: { resourceType: ConfigResource.broker, resourceName: "", name, value: String(value) },

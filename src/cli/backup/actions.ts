@@ -1,6 +1,6 @@
 import { reportBackup } from "../../admin/backup/backup-report.js";
 import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.js";
-import { DAMAGE_ADVICE, Damage, Repository } from "../../backup/repository.js";
+import { DAMAGE_ADVICE, Damage } from "../../backup/repository.js";
 import { lossesIn } from "../../backup/rotation.js";
 import { distinct, Presence, presentMoments } from "../../backup/rounds/presence.js";
 import { chainName, momentText, type Span } from "../../backup/rounds/round.js";
@@ -10,7 +10,7 @@ import { formatBytes } from "../../console/units.js";
 import { Failure } from "../../runtime/failure.js";
 import { counted, note, print, printJson, table } from "../output/output.js";
 import { type CommonOptions, withAdmin } from "../with-admin.js";
-import { type ReadOptions, timelineOf, withChosen } from "./chosen.js";
+import { type ReadOptions, repositoryOf, timelineOf, withChosen } from "./chosen.js";
 import { openStore } from "./open-store.js";
 import { progress } from "./progress.js";
 import { describe, incompleteText, promotedText, removalText, summaryOf, warnOfGaps } from "./report.js";
@@ -58,7 +58,7 @@ export async function create(directory: string, options: CreateOptions): Promise
 }
 
 export async function list(directory: string, options: ReadOptions): Promise<void> {
-  const repository = await Repository.open(await openStore(directory));
+  const repository = await repositoryOf(directory);
   const manifests: Manifest[] = [];
   const damaged: number[] = [];
   for (const id of await repository.ids()) {
@@ -115,7 +115,7 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
     if (options.json) printJson({ problems: damage });
     else print(damage.join("\n"));
     const advice =
-      "The moments of the next base do not need an earlier round. To replace damaged objects, run `holdfast backup create --full`.";
+      "A round cannot be replaced, but the moments of the next base do not need it: give up the others with `holdfast backup remove --id ID`, where ID is their base. `holdfast backup create --full` replaces the files in objects/ whose records the cluster still has.";
     throw new Failure("Some moments cannot be restored.", advice);
   }
   const [{ manifest, round }, problems] = await withChosen(

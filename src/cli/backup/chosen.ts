@@ -2,7 +2,9 @@ import type { Backup } from "../../backup/backup.js";
 import { Damage, Repository } from "../../backup/repository.js";
 import { type Choice, openChosen } from "../../backup/rounds/choice.js";
 import { Timeline } from "../../backup/rounds/timeline.js";
+import { STAMP } from "../../backup/store.js";
 import { Failure } from "../../runtime/failure.js";
+import { note } from "../output/output.js";
 import { openStore } from "./open-store.js";
 import { progress } from "./progress.js";
 
@@ -31,5 +33,12 @@ export async function withChosen<R>(
 }
 
 export async function timelineOf(directory: string): Promise<Timeline> {
-  return Timeline.read(await Repository.open(await openStore(directory)));
+  return Timeline.read(await repositoryOf(directory));
+}
+
+export async function repositoryOf(directory: string): Promise<Repository> {
+  const repository = await Repository.open(await openStore(directory));
+  if (repository.lacksStamp)
+    note(`${STAMP} is missing. The next \`holdfast backup create\` or \`run\` stores it again.`);
+  return repository;
 }

@@ -1,6 +1,7 @@
 import { LastMomentLost } from "../../backup/rounds/audit.js";
 import { momentText, type Round } from "../../backup/rounds/round.js";
 import { ROUND_PATIENCE_MS, runBackup } from "../../backup/rounds/run.js";
+import { PlaceGone } from "../../backup/store.js";
 import { Failure } from "../../runtime/failure.js";
 import { limitGarbage } from "../../runtime/process/garbage-limit.js";
 import { note, print, printJson } from "../output/output.js";
@@ -42,8 +43,8 @@ export async function run(place: string, options: RunOptions): Promise<void> {
       return runBackup({ admin, baseAdmin, source, store, service, ...times, onRound, onProgress: copied });
     }),
   ).catch((error: unknown) => {
-    if (completeMs > 0 && !(error instanceof LastMomentLost))
-      note(`The last complete moment is ${momentText(completeMs)}.`);
+    const isLost = error instanceof LastMomentLost || error instanceof PlaceGone;
+    if (completeMs > 0 && !isLost) note(`The last complete moment is ${momentText(completeMs)}.`);
     throw error;
   });
   if (flaw !== null)

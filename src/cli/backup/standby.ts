@@ -108,7 +108,7 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
   }
   if (mark.isUnstored)
     note(
-      `${place} was too full to record the promotion, so the backup has not ended. Stop \`holdfast backup run\` yourself, and give all nodes ${choice.join(" ")}.`,
+      `${place} was too full to record the promotion, so the backup has not ended. Stop \`holdfast backup run\` yourself, and give all nodes ${choice.join(" ")}. A node that has never followed must run \`holdfast backup follow\` first.`,
     );
   if (round.flaw !== null) note(`The moment may lack records and split transactions, because ${round.flaw}.`);
   warnOfGaps(round);

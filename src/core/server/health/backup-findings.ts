@@ -28,9 +28,11 @@ export function backupPlaces(config: NodeConfig, image: MetadataImage, nowMs: nu
     // An operator deletes the interval when no continuous backup is expected any more.
     return report === null || (report.intervalMs > 0 && intervalMs === 0) ? [] : { ...report, name };
   });
-  const byPlace = groupBy(reports, ({ location, intervalMs }) => `${intervalMs > 0} ${location}`);
+  // `run` covers the backups that `create` adds to its place, but not the reverse.
+  const rank = ({ intervalMs, timeMs }: PlaceReport): number => (intervalMs > 0 ? Number.POSITIVE_INFINITY : timeMs);
+  const byPlace = groupBy(reports, ({ location }) => location);
   const places: Omit<BackupPlace, "ageMs">[] = [...byPlace.values()].map((own) => ({
-    ...own.reduce((newest, each) => (each.timeMs > newest.timeMs ? each : newest)),
+    ...own.reduce((best, each) => (rank(each) > rank(best) ? each : best)),
     names: own.map(({ name }) => name).sort(),
   }));
   // Neither a promotion nor an earlier release names a place.
