@@ -313,3 +313,37 @@ for (const when of ["before", "during"]) {
     assert.notEqual((await scene.intact())[0], 1);
   });
 }
+
+test("a round notices that another Kafka has replaced records, although their end and leader epoch are the same", async (context) => {
+  const rounds = await RoundsScene.start(
+    { "min.insync.replicas": "1", "unclean.leader.election.enable": "true" },
+    [2, 3],
+  );
+  const { admin, scene, store } = rounds;
+  const { cluster } = scene.simulated;
+  // A rollback repeats the leader epochs. Here they are hidden instead.
+  tamper(context, Apis.Metadata, ({ topics }) => ({
+    topics: topics.map((topic) => ({
+      ...topic,
+      partitions: topic.partitions.map((each) => ({ ...each, leaderEpoch: -1 })),
+    })),
+  }));
+  const source = new KafkaSource(admin, [1]);
+  const created = await rounds.do(() => createBackup(admin, store, { source, isBase: true }));
+  const persist = <R>(operation: () => Promise<R>): Promise<R> => operation();
+  const writer = await RoundWriter.resume(
+    { admin, source, intervalMs: 1000, persist, warn: assert.fail },
+    await rounds.timeline(),
+  );
+  await rounds.do(() => writer.adopt({ ...created, fromRound: 1 }));
+  cluster.broker(3).kill();
+  await rounds.write("lost=1");
+  await rounds.do(() => writer.write(true));
+  assert.equal(await rounds.restored(), "lost=1");
+  cluster.broker(2).kill();
+  cluster.broker(3).start();
+  await scene.simulated.pass(15_000);
+  await rounds.write("new=1");
+  await rounds.do(() => writer.write(true));
+  assert.equal(await rounds.restored(), "new=1");
+});

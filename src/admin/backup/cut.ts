@@ -30,7 +30,7 @@ type LeaderState = BrokerState["partitions"][number];
 export interface CutLog extends LeaderState {
   readonly topic: string;
   readonly leader: number;
-  /** The leader's incarnation id, if it is known. A cluster that was rolled back uses its leader epochs again. */
+  /** An id that changes when the leader restarts. A cluster that was rolled back uses its leader epochs again. */
   readonly leaderRun?: string | undefined;
   readonly isTiered: boolean;
   /** Present if the log is another Kafka's, which may not know its topic by id. */

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { counted } from "../../core/base/text.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
@@ -6,6 +7,7 @@ import { encodePortableMetadata } from "../../core/tiers/saved/portable-metadata
 import { Failure } from "../../runtime/failure.js";
 import { describeUsers } from "../access/users.js";
 import type { Admin } from "../admin.js";
+import type { BrokerLink } from "../client/broker-link.js";
 import { EARLIEST, LATEST, listOffsetsByLeader, type PartitionWithLeader } from "../records/partition-offsets.js";
 import { type Cut, type CutLog, type CutSource, offlineFlaw } from "./cut.js";
 import { AclReader, type AclReading } from "./kafka-acls.js";
@@ -52,6 +54,7 @@ export class KafkaSource implements CutSource {
   private readonly reported = new Set<string>();
   /** The wall clock minus the monotonic one at the start, in ms. It shows how far the former has been set forward since. */
   private readonly epochMs: number;
+  private readonly connectionIds = new WeakMap<BrokerLink, string>();
   private lackedGroups = false;
 
   /** `brokers` are the ids of the new cluster's brokers. */
@@ -121,6 +124,7 @@ export class KafkaSource implements CutSource {
       .map(nameOf)
       .every((log) => (stableEnds.get(log)?.offset ?? Infinity) >= (ends.get(log)?.offset ?? 0));
     isQuiet &&= !(await this.topics.hasChanged(listing));
+    const runs = await this.runsOf(partitions.flatMap(({ leader }) => leader ?? []));
     const logs: CutLog[] = [];
     const offline: LogName[] = [];
     for (const { of, topic, partition, leader } of partitions) {
@@ -128,8 +132,11 @@ export class KafkaSource implements CutSource {
         (each) => each.get(nameOf({ topic, partition }))?.offset ?? -1,
       );
       const [start, end, ...others] = offsets;
-      if (leader === null || Math.min(...offsets) < 0) offline.push({ topic, topicId: of.topicId, partition });
-      else logs.push({ ...logOf(of, partition, takenAt), leader, logStartOffset: start, highWatermark: end });
+      const leaderRun = runs.get(leader ?? -1);
+      if (leader === null || leaderRun === undefined || Math.min(...offsets) < 0)
+        offline.push({ topic, topicId: of.topicId, partition });
+      else
+        logs.push({ ...logOf(of, partition, takenAt), leader, leaderRun, logStartOffset: start, highWatermark: end });
       isQuiet &&= others.every((offset) => offset === end);
     }
     const ports = await admin.runtime.recordPorts();
@@ -148,6 +155,24 @@ export class KafkaSource implements CutSource {
     const metadata = encodePortableMetadata(image, ports, false);
     const cut = { clusterId, metadata, lacksUsers: false, takenAt, earliestMs, image, logs, offline, flaw };
     return { cut, lacksGroups: groupFlaw !== null };
+  }
+
+  /** Returns an id of the connection to each broker that responds. No public API shows a restart, but it ends connections. */
+  private async runsOf(brokers: readonly number[]): Promise<Map<number, string>> {
+    const runs = new Map<number, string>();
+    const add = async (broker: number): Promise<void> => {
+      try {
+        const link = await this.admin.broker(broker);
+        const id = this.connectionIds.get(link) ?? randomUUID();
+        this.connectionIds.set(link, id);
+        runs.set(broker, id);
+      } catch (error) {
+        // Its partitions count as offline.
+        if (!(error instanceof Failure)) throw error;
+      }
+    };
+    await Promise.all([...new Set(brokers)].map(add));
+    return runs;
   }
 
   /** No broker lists the groups of these partitions, and none reports an error. */
