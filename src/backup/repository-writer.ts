@@ -6,7 +6,7 @@ import { inParallel } from "./parallel.js";
 import { manifestName, objectName, ownerOfManifests, Repository, stampOf } from "./repository.js";
 import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.js";
 import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.js";
-import { chainName } from "./rounds/round.js";
+import { CHAINS, chainName } from "./rounds/round.js";
 import { Timeline } from "./rounds/timeline.js";
 import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, STAMP } from "./store.js";
 
@@ -122,7 +122,9 @@ export class RepositoryWriter {
     // The objects are listed first, so that the manifests of all that are in use can be read afterwards.
     const sizes = await store.list(OBJECTS);
     const ids = (await repository.ids()).filter((id) => !reason.unrecorded?.includes(id));
-    const timeline = await Timeline.read(repository);
+    const graceFromMs = reason.kind === "request" || reason.isFull ? Number.POSITIVE_INFINITY : reason.nowMs;
+    const { spared, expired, bases } = await this.retired(graceFromMs);
+    const timeline = await Timeline.read(repository, bases);
     const newestBase = timeline.head.round?.chain.base ?? 0;
     let plan: Pick<Removal, "backups" | "kept"> = { backups: [], kept: [] };
     if (reason.kind === "request") plan = { backups: ids.filter((id) => id === reason.id), kept: [] };
@@ -142,8 +144,6 @@ export class RepositoryWriter {
       if (manifest !== null) for (const object of objectsOf(manifest)) unused.delete(objectName(object));
       else if (reason.kind !== "request" || id === newestBase || !(await this.mayBeUnrecorded(id, ids))) unused.clear();
     }
-    const graceFromMs = reason.kind === "request" || reason.isFull ? Number.POSITIVE_INFINITY : reason.nowMs;
-    const { spared, expired } = await this.retired(graceFromMs);
     let isRecorded = !reason.unrecorded?.length;
     if (backups.length > 0) {
       assert(reason.kind === "request" || remaining.length > 0, "only a request may remove the last backup");
@@ -213,16 +213,19 @@ export class RepositoryWriter {
     for (const name of names) spared.add(name);
   }
 
-  /** Returns the retired objects that must stay, and the lists whose time is over. */
-  private async retired(nowMs: number): Promise<{ spared: Set<string>; expired: string[] }> {
+  /** Returns the retired objects that must stay, the lists whose time is over, and the bases that any list names. */
+  private async retired(nowMs: number): Promise<{ spared: Set<string>; expired: string[]; bases: number[] }> {
     const { store } = this;
-    const [spared, expired] = [new Set<string>(), [] as string[]];
+    const [spared, expired, bases] = [new Set<string>(), [] as string[], [] as number[]];
     await inParallel([...(await store.list(RETIRED)).keys()], store.lanes ?? 1, async (list) => {
-      if (Number(/\/(\d+)-\d+\.txt$/.exec(list)?.[1]) + GRACE_MS <= nowMs) expired.push(list);
-      else
-        for (const name of new TextDecoder().decode((await store.get(list)) ?? undefined).split("\n")) spared.add(name);
+      const isOver = Number(/\/(\d+)-\d+\.txt$/.exec(list)?.[1]) + GRACE_MS <= nowMs;
+      if (isOver) expired.push(list);
+      for (const name of new TextDecoder().decode((await store.get(list)) ?? undefined).split("\n")) {
+        if (!isOver) spared.add(name);
+        if (name.startsWith(`${CHAINS}/`)) bases.push(Number(name.slice(CHAINS.length + 1)));
+      }
     });
-    return { spared, expired };
+    return { spared, expired, bases };
   }
 
   /** Plans a rotation, and reads back the objects by which the remaining backups differ from the removed ones. */

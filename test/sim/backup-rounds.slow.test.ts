@@ -219,6 +219,20 @@ for (const [what, remove] of Object.entries(DELETIONS)) {
   });
 }
 
+test("the rounds of a removed base go after a day, even if their summary is lost", async () => {
+  const rounds = await RoundsScene.start();
+  const { objects } = rounds.store;
+  await rounds.base();
+  await rounds.write("a=1");
+  await rounds.base();
+  assert.deepEqual((await rounds.expire(1, 1000)).backups, [1]);
+  objects.delete(chainName(1));
+  await rounds.expire(1, GRACE_MS / 2);
+  assert.ok(objects.has(roundName(1)));
+  await rounds.expire(1, 2 * GRACE_MS);
+  assert.deepEqual([objects.has(roundName(1)), await rounds.restored(), await verify(rounds)], [false, "a=1", []]);
+});
+
 test("--keep-for keeps its whole period and all single backups, and removes rounds a day after their base", async () => {
   const rounds = await RoundsScene.start();
   const { store, scene } = rounds;

@@ -44,7 +44,8 @@ export class Timeline {
     this.live = chains.filter((chain) => ids.includes(chain.base) || chain === head.round?.chain);
   }
 
-  static async read(repository: Repository): Promise<Timeline> {
+  /** `retired` are removed bases whose rounds are still there, so that their lost summaries are recovered too. */
+  static async read(repository: Repository, retired: readonly number[] = []): Promise<Timeline> {
     const { store } = repository;
     const byBase = new Map<number, Chain>();
     const damaged: string[] = [];
@@ -61,7 +62,7 @@ export class Timeline {
     const ids = byBase.size === 0 ? [] : await repository.ids();
     // Of two writers, the one with the earlier base may have outlasted the other.
     const chains = [...byBase.values()].sort((a, b) => a.last - b.last || a.base - b.base);
-    const unsummarized = ids.filter((id) => !names.includes(chainName(id)));
+    const unsummarized = [...ids, ...retired].filter((id) => !names.includes(chainName(id)));
     for (let at = chains.length - 1; at >= 0; at--) {
       const unknown = unsummarized.filter((id) => !chains.some(({ base }) => base === id));
       const before = await Timeline.chainBetween(rounds, chains[at - 1], chains[at], unknown);
