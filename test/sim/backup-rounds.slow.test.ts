@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
+import { createBackup } from "../../src/backup/create.js";
 import { GRACE_MS } from "../../src/backup/repository-writer.js";
 import { openChosen } from "../../src/backup/rounds/choice.js";
 import {
@@ -218,6 +219,21 @@ for (const [what, remove] of Object.entries(DELETIONS)) {
     assert.deepEqual((await rounds.expire(1, 8 * DAY_MS)).backups, [1]);
   });
 }
+
+test("a base that a killed writer never used lacks no rounds once the base before it is removed", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, source, scene } = rounds;
+  await rounds.base();
+  const writer = await rounds.resume();
+  const unused = await rounds.do((admin) => createBackup(admin, store, { source, isBase: true }));
+  await rounds.do(() => writer.adopt({ ...unused, fromRound: writer.next }));
+  await rounds.resume();
+  await rounds.write("a=1");
+  await rounds.round();
+  await rounds.base();
+  await scene.remove(1);
+  assert.deepEqual([await verify(rounds), await rounds.restored()], [[], "a=1"]);
+});
 
 test("the rounds of a removed base go after a day, even if their summary is lost", async () => {
   const rounds = await RoundsScene.start();

@@ -98,7 +98,8 @@ export class Timeline {
 
   /** If no backup between two chains has been removed, the numbers between them are rounds that the first has lost. */
   static withLostRounds(chain: Chain, next: Chain | undefined, ids: readonly number[]): Chain {
-    if (next === undefined || firstOwnRound(next) <= chain.last + 1) return chain;
+    // A writer that is killed before a chain's first round continues the chain before it.
+    if (next === undefined || chain.spans.length === 0 || firstOwnRound(next) <= chain.last + 1) return chain;
     const between = ids.filter((id) => id > chain.base && id < next.base);
     return between.length === next.base - chain.base - 1 ? { ...chain, last: firstOwnRound(next) - 1 } : chain;
   }
