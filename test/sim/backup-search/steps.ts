@@ -148,8 +148,8 @@ export class Steps {
   loseObjects(): void {
     const { random } = this.sites.world;
     const { place } = this.anyDestination();
-    const prefix = random.pick(["objects/", "objects/", "backups/", "rounds/", "rounds/", "chains/", ""]);
-    const names = [...place.contents.objects.keys()].filter((name) => name.startsWith(prefix) && name !== STAMP);
+    const prefix = random.pick(["objects/", "objects/", "backups/", "rounds/", "rounds/", "chains/", STAMP, ""]);
+    const names = [...place.contents.objects.keys()].filter((name) => name.startsWith(prefix));
     const isWholeFolder = /objects|backups/.test(prefix) && random.chance(0.3);
     const lost = isWholeFolder ? names : random.shuffle(names.slice(-random.pick([1, 4, 100]))).slice(0, 1);
     for (const name of lost) place.lose(name);
