@@ -4,6 +4,14 @@ import { join } from "node:path";
 import { root } from "./build.mjs";
 
 /** @typedef {Record<string, { wall: number, cpu: number | null }>} Times */
+/**
+ * @typedef {object} Outcome
+ * @property {{ name: string, isQuick?: boolean, environment: Record<string, string> }} job
+ * @property {{ kind: string }[]} events
+ * @property {number} ms
+ * @property {number | null} cpuMs
+ * @property {boolean} isSkipped
+ */
 
 const FILE = join(root, "scripts", "test-times.json");
 /** @type {Times} */
@@ -21,7 +29,7 @@ export function secondsOf({ name, isQuick }) {
 /**
  * Returns `times` with those of the jobs that have passed, and without the files that no longer exist. A job that ran
  * under other conditions, such as on Apache Kafka, does not count.
- * @type {(times: Times, outcomes: any[]) => Times}
+ * @type {(times: Times, outcomes: Outcome[]) => Times}
  */
 export function updatedTimes(times, outcomes) {
   const updated = new Map(Object.entries(times));
@@ -35,7 +43,7 @@ export function updatedTimes(times, outcomes) {
   return Object.fromEntries(kept.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Writes one line for each job, so that branches seldom conflict. @type {(outcomes: any[]) => void} */
+/** Writes one line for each job, so that branches seldom conflict. @type {(outcomes: Outcome[]) => void} */
 export function saveTimes(outcomes) {
   const lines = Object.entries(updatedTimes(TIMES, outcomes)).map(
     ([name, { wall, cpu }]) => `  ${JSON.stringify(name)}: { "wall": ${wall}, "cpu": ${cpu} }`,

@@ -1,5 +1,5 @@
 import { isControl, isTransactional, lastOffset, producerId } from "../protocol/records/batch.js";
-import { ControlType, parseControlType } from "../protocol/records/control.js";
+import { ControlType, controlTypeAt } from "../protocol/records/control.js";
 import type { RecordCursor } from "../protocol/records/cursor.js";
 
 export interface AbortedTransaction {
@@ -36,9 +36,7 @@ export class AbortedBatches {
     const producer = producerId(batches, at);
     if (!this.abortedProducers.has(producer)) return false;
     if (!isControl(batches, at)) return isTransactional(batches, at);
-    this.cursor.reset(batches, at);
-    if (this.cursor.next() && parseControlType(this.cursor.key) === ControlType.ABORT)
-      this.abortedProducers.delete(producer);
+    if (controlTypeAt(this.cursor, batches, at) === ControlType.ABORT) this.abortedProducers.delete(producer);
     return false;
   }
 }

@@ -9,6 +9,7 @@ import {
   CRC_AT,
   computeCrc,
   LAST_OFFSET_DELTA_AT,
+  LENGTH_AT,
   LOG_OVERHEAD_BYTES,
   RECORD_COUNT_AT,
 } from "../protocol/records/batch.js";
@@ -36,7 +37,7 @@ export function cutBatch(ports: Ports, cursor: RecordCursor, batch: Uint8Array, 
 }
 
 function seal({ digest }: Ports, batch: Uint8Array, count: number): Uint8Array {
-  writeInt32(batch, 8, batch.length - LOG_OVERHEAD_BYTES);
+  writeInt32(batch, LENGTH_AT, batch.length - LOG_OVERHEAD_BYTES);
   writeInt32(batch, RECORD_COUNT_AT, count);
   writeInt32(batch, CRC_AT, computeCrc(digest, batch, 0));
   return batch;

@@ -22,6 +22,7 @@ export const BATCH_HEADER_BYTES = 61;
  * Combined size of the base offset and length fields, which the batch's length does not include.
  */
 export const LOG_OVERHEAD_BYTES = 12;
+export const LENGTH_AT = 8;
 export const MAGIC_AT = 16;
 export const CRC_AT = 17;
 export const ATTRIBUTES_AT = 21;
@@ -41,7 +42,7 @@ export const DELETE_HORIZON_FLAG = 0x40;
 
 /** Returns the size of the whole batch. The first 12 bytes must be available. */
 export function batchBytes(b: Uint8Array, at: number): number {
-  return LOG_OVERHEAD_BYTES + readInt32(b, at + 8);
+  return LOG_OVERHEAD_BYTES + readInt32(b, at + LENGTH_AT);
 }
 
 /** Returns whether a whole batch begins at `at`. A broker may cut the last one at the size limit. */

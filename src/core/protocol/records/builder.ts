@@ -4,6 +4,7 @@ import type { CodecId, Compression, Digest } from "../../ports/index.js";
 import {
   BATCH_HEADER_BYTES,
   CONTROL_FLAG,
+  LENGTH_AT,
   LOG_APPEND_TIME_FLAG,
   LOG_OVERHEAD_BYTES,
   TRANSACTIONAL_FLAG,
@@ -72,7 +73,7 @@ export function buildBatch(
   if (options.isTransactional === true) flags |= TRANSACTIONAL_FLAG;
   if (options.isControl === true) flags |= CONTROL_FLAG;
   writeInt64(bytes, 0, options.baseOffset ?? 0);
-  writeInt32(bytes, 8, bytes.length - LOG_OVERHEAD_BYTES);
+  writeInt32(bytes, LENGTH_AT, bytes.length - LOG_OVERHEAD_BYTES);
   writeInt32(bytes, 12, options.leaderEpoch ?? -1);
   bytes[16] = 2;
   writeInt16(bytes, 21, flags);

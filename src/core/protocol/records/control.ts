@@ -26,6 +26,12 @@ export function parseControlType(key: Uint8Array | null): number {
   return key === null || key.length < 4 || readInt16(key, 0) < 0 ? -1 : readInt16(key, 2);
 }
 
+/** Returns the type of the control batch at `at`, or −1 if compaction has left it without a record. Moves `cursor`. */
+export function controlTypeAt(cursor: RecordCursor, batches: Uint8Array, at: number): number {
+  cursor.reset(batches, at);
+  return cursor.next() ? parseControlType(cursor.key) : -1;
+}
+
 /**
  * Builds the control batch that ends a producer's transaction. The record's value is an int16
  * version (0), followed by an int32 coordinator epoch.

@@ -12,6 +12,7 @@ import {
   crc,
   isControl,
   isLogAppendTime,
+  LENGTH_AT,
   LOG_OVERHEAD_BYTES,
   lastOffsetDelta,
   MAGIC_AT,
@@ -329,7 +330,7 @@ export class BatchValidator {
     const bytes = new Uint8Array(BATCH_HEADER_BYTES + records.length);
     bytes.set(old.subarray(0, BATCH_HEADER_BYTES));
     bytes.set(records, BATCH_HEADER_BYTES);
-    writeInt32(bytes, 8, bytes.length - LOG_OVERHEAD_BYTES);
+    writeInt32(bytes, LENGTH_AT, bytes.length - LOG_OVERHEAD_BYTES);
     bytes[22] = (bytes[22] & ~CODEC_MASK) | targetCodec;
     writeInt32(bytes, 17, computeCrc(this.digest, bytes, 0));
     if (batchBytes(bytes, 0) > rules.maxMessageBytes) {

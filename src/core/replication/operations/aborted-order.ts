@@ -1,5 +1,5 @@
 import { batchBytes, isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../protocol/records/control.js";
+import { ControlType, controlTypeAt } from "../../protocol/records/control.js";
 import type { RecordCursor } from "../../protocol/records/cursor.js";
 import type { AbortedTransaction } from "../../storage/log-read.js";
 
@@ -29,13 +29,9 @@ export function inOrderOfRecords(
       let reached: AbortedTransaction | undefined;
       while (own.length > 0 && own[own.length - 1].firstOffset <= lastOffset(bytes, at)) reached = own.pop();
       // Older releases of aiokafka and @platformatic/kafka crash at an abort marker whose transaction is not listed.
-      if (reached !== undefined && (!isControl(bytes, at) || isAbortMarker(bytes, at, cursor))) ordered.push(reached);
+      if (reached !== undefined && (!isControl(bytes, at) || controlTypeAt(cursor, bytes, at) === ControlType.ABORT))
+        ordered.push(reached);
     }
   }
   return ordered;
-}
-
-function isAbortMarker(bytes: Uint8Array, at: number, cursor: RecordCursor): boolean {
-  cursor.reset(bytes, at);
-  return cursor.next() && parseControlType(cursor.key) === ControlType.ABORT;
 }

@@ -7,6 +7,7 @@ import {
   batchBytes,
   CRC_AT,
   computeCrc,
+  LENGTH_AT,
   LOG_OVERHEAD_BYTES,
   RECORD_COUNT_AT,
   recordCount,
@@ -68,7 +69,7 @@ export class EmptyBatches {
     if (lone === null) return;
     // It must not be a control batch, in which aiokafka and kafka-python require a record.
     writeInt16(lone, ATTRIBUTES_AT, 0);
-    writeInt32(lone, 8, BATCH_HEADER_BYTES - LOG_OVERHEAD_BYTES);
+    writeInt32(lone, LENGTH_AT, BATCH_HEADER_BYTES - LOG_OVERHEAD_BYTES);
     writeInt32(lone, RECORD_COUNT_AT, 0);
     writeInt32(lone, CRC_AT, computeCrc(digest, lone, 0));
     read.chunks = [lone];

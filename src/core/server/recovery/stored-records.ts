@@ -7,7 +7,7 @@ import {
   producerId,
   recordCount,
 } from "../../protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../protocol/records/control.js";
+import { ControlType, controlTypeAt } from "../../protocol/records/control.js";
 import { RecordCursor } from "../../protocol/records/cursor.js";
 import { type TailFinder, withJournal } from "./journal-walk.js";
 import { type LogPart, walkLog } from "./log-walk.js";
@@ -67,9 +67,7 @@ function uncommittedBatches(ports: ReadPorts, parts: Iterable<LogPart>): Set<num
     const producer = producerId(bytes, 0);
     const batches = open.get(producer) ?? [];
     if (isControl(bytes, 0)) {
-      cursor.reset(bytes, 0);
-      if (cursor.next() && parseControlType(cursor.key) === ControlType.COMMIT)
-        for (const offset of batches) found.delete(offset);
+      if (controlTypeAt(cursor, bytes, 0) === ControlType.COMMIT) for (const offset of batches) found.delete(offset);
       open.delete(producer);
     } else {
       found.add(baseOffset(bytes, 0));

@@ -13,6 +13,7 @@ import {
   DELETE_HORIZON_FLAG,
   isControl,
   isLogAppendTime,
+  LENGTH_AT,
   LOG_OVERHEAD_BYTES,
   maxTimestamp,
   recordCount,
@@ -233,7 +234,7 @@ export class BatchFilter {
   }
 
   private sealBatch(batch: Uint8Array, count: number): Uint8Array {
-    writeInt32(batch, 8, batch.length - LOG_OVERHEAD_BYTES);
+    writeInt32(batch, LENGTH_AT, batch.length - LOG_OVERHEAD_BYTES);
     writeInt32(batch, 57, count);
     writeInt32(batch, CRC_AT, computeCrc(this.ports.digest, batch, 0));
     return batch;
