@@ -28,7 +28,7 @@ export interface Disk {
   readFile(path: string): Uint8Array;
   /**
    * Replaces a file by writing `path + ".tmp"`, syncing it, renaming it to `path` and syncing the
-   * directory. The file is durable when `completion` is called.
+   * directory. The file is durable when `completion` is called. Writes to one path take effect in order.
    */
   writeFileAtomically(path: string, bytes: Uint8Array, completion: DiskCompletion): void;
   /** Like `writeFileAtomically`, but synchronous. Only for startup and shutdown. */

@@ -173,3 +173,13 @@ test("bytes stay durable if an earlier sync of their file ends after their own",
   disk.losePower();
   assert.deepEqual(start().port.readFile("/data/f").subarray(8000), bytes(1000, 3));
 });
+
+test("a slow atomic write does not replace a later one to the same path, as on a real disk", () => {
+  const { simulation, disk, port } = prepare(1);
+  disk.behaviour.syncUs = 100_000;
+  port.writeFileAtomically("/data/g", bytes(1, 1), new Outcome());
+  disk.behaviour.syncUs = 100;
+  port.writeFileAtomically("/data/g", bytes(1, 2), new Outcome());
+  simulation.runUntil(6_000_000);
+  assert.deepEqual(port.readFile("/data/g"), bytes(1, 2));
+});

@@ -172,6 +172,8 @@ class SimDiskPort implements Disk, ProcessResource {
   readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
+  /** Virtual time at which the last atomic write to each path ends, in µs. */
+  private readonly atomicEndsUs = new Map<string, number>();
 
   constructor(disk: SimDisk, process: SimProcess) {
     this.disk = disk;
@@ -229,10 +231,13 @@ class SimDiskPort implements Disk, ProcessResource {
   }
 
   writeFileAtomically(path: string, bytes: Uint8Array, completion: DiskCompletion): void {
-    const copy = bytes.slice();
-    const steps = this.atomicSteps(path, copy);
-    const delay = this.disk.behaviour.writeUs + 2 * this.disk.behaviour.syncUs;
-    this.start(new StepsOperation(this.disk, this.process, steps, completion), delay, "sync", path);
+    const { disk } = this;
+    const { nowUs } = disk.simulation;
+    const steps = this.atomicSteps(path, bytes.slice());
+    const ownUs = disk.delayUs(disk.behaviour.writeUs + 2 * disk.behaviour.syncUs, "sync", path);
+    const endUs = Math.max(nowUs + ownUs, (this.atomicEndsUs.get(path) ?? 0) + 1);
+    this.atomicEndsUs.set(path, endUs);
+    startOperation(disk, new StepsOperation(disk, this.process, steps, completion), endUs - nowUs);
   }
 
   writeFileAtomicallySync(path: string, bytes: Uint8Array): void {
