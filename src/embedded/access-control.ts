@@ -8,7 +8,7 @@ import { awakeRuntime } from "../cluster/awake-runtime.js";
 import type { ClusterPlan } from "../cluster/plan.js";
 import { CLIENT_MECHANISM, javaSettings } from "../cluster/security/cluster-security.js";
 import { Failure } from "../runtime/failure.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
+import { servedMs } from "../runtime/time/served-time.js";
 import { formatValue, HoldfastError } from "./error.js";
 
 const POLL_MS = 5;
@@ -46,10 +46,10 @@ export class AccessControl {
     const runtime = awakeRuntime(securedRuntime(new Map(Object.entries(settings)), `The settings of ${username}`));
     const addresses = brokers.map(({ port }) => ({ host, port }));
     // Each call makes one attempt, because its own deadline would include stalls.
-    for (const deadline = awakeMs() + this.timeoutMs; ; await pause(POLL_MS)) {
+    for (const deadline = servedMs() + this.timeoutMs; ; await pause(POLL_MS)) {
       const reason = await waitForBrokers(addresses, { runtime, deadline: 0, check: async () => undefined });
       if (reason === null) return;
-      if (awakeMs() > deadline) throw this.notReadyError(`The user ${username}`, reason);
+      if (servedMs() > deadline) throw this.notReadyError(`The user ${username}`, reason);
     }
   }
 
@@ -67,14 +67,14 @@ export class AccessControl {
   }
 
   private async waitForAcl(acl: Acl, exists: boolean): Promise<void> {
-    const deadline = awakeMs() + this.timeoutMs;
+    const deadline = servedMs() + this.timeoutMs;
     for (;;) {
       const reasons = await Promise.all(
         this.views.runningBrokers().map((id) => this.aclPendingReason(id, acl, exists)),
       );
       const reason = reasons.find((each) => each !== null);
       if (reason === undefined) return;
-      if (awakeMs() > deadline) throw this.notReadyError("The change of the ACL", reason);
+      if (servedMs() > deadline) throw this.notReadyError("The change of the ACL", reason);
       await pause(POLL_MS);
     }
   }

@@ -5,7 +5,7 @@ import type { RegistryAccess } from "../admin/registry/registry-access.js";
 import type { Explanation } from "../admin/reports.js";
 import { createTopic } from "../admin/topics/topics.js";
 import { Failure, NoResponseFailure } from "../runtime/failure.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
+import { servedMs } from "../runtime/time/served-time.js";
 import { defaultTimeoutMs, WAIT_TIMEOUT_MS } from "./default-timeout.js";
 import { withHoldfastErrors } from "./error.js";
 import { RestoredFailure } from "./lifecycle/restore-queue.js";
@@ -164,13 +164,13 @@ export class ClusterClient {
   /** Runs idempotent `work`, and repeats it for up to `timeoutMs` while running brokers do not respond. */
   async retry<T>(work: (admin: Admin, isRetry: boolean) => Promise<T>, timeoutMs = WAIT_TIMEOUT_MS): Promise<T> {
     const access = this.#access;
-    const deadline = awakeMs() + timeoutMs;
+    const deadline = servedMs() + timeoutMs;
     for (let isRetry = false; ; isRetry = true) {
       access.requireOpen();
       try {
         return await this.#withAdmin((admin) => work(admin, isRetry));
       } catch (error) {
-        if (!(error instanceof NoResponseFailure) || !access.isKnownToRun() || awakeMs() > deadline) throw error;
+        if (!(error instanceof NoResponseFailure) || !access.isKnownToRun() || servedMs() > deadline) throw error;
       }
       await pause(RETRY_PAUSE_MS);
     }

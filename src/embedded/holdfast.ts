@@ -609,7 +609,7 @@ export class Holdfast implements AsyncDisposable {
   /**
    * Waits until a condition is true, and resolves immediately if it already is. Rejects with the
    * code TIMEOUT after `timeoutMs`; the message describes the last state. Default: 15,000, but in a
-   * test of Vitest at most 80% of the test's timeout.
+   * test of Vitest at most 80% of the test's timeout. Time in which this process waits for a core does not count.
    */
   waitFor<N extends WaitName>(event: N, match: WaitMatches[N], timeoutMs?: number): Promise<WaitResults[N]> {
     return this.#client.waitFor(event, match, timeoutMs);

@@ -8,7 +8,7 @@ import type { Explanation } from "../admin/reports.js";
 import { protectedTopics, setProtection } from "../admin/topics/protection.js";
 import { deleteTopics } from "../admin/topics/topics.js";
 import { ErrorCode, errorName } from "../core/protocol/errors.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
+import { servedMs } from "../runtime/time/served-time.js";
 import type { ClusterClient, WhyQuestion } from "./cluster-client.js";
 import { formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 import { isPlainObject, type TopicSpec } from "./options.js";
@@ -145,7 +145,7 @@ export class Namespace implements AsyncDisposable {
    * closed may not have left yet.
    */
   private async deleteGroupsAt(link: BrokerLink, names: readonly string[]): Promise<void> {
-    const deadline = awakeMs() + RESET_TIMEOUT_MS;
+    const deadline = servedMs() + RESET_TIMEOUT_MS;
     let left = names;
     while (left.length > 0) {
       const results = [...(await requestDeletion(link, left))];
@@ -156,7 +156,7 @@ export class Namespace implements AsyncDisposable {
         throw new HoldfastError("FAILED", text);
       }
       if (left.length === 0) return;
-      if (awakeMs() > deadline) {
+      if (servedMs() > deadline) {
         throw new HoldfastError("TIMEOUT", `The groups ${left.join(", ")} still have members. Close their consumers.`);
       }
       await pause(POLL_MS);

@@ -10,7 +10,8 @@ import { RecordDecoder } from "../admin/registry/record-decoder.js";
 import { describeTopics } from "../admin/topics/topics.js";
 import { nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Failure, NoResponseFailure } from "../runtime/failure.js";
-import { afterAwakeMs, awakeMs } from "../runtime/time/awake-time.js";
+import { afterAwakeMs } from "../runtime/time/awake-time.js";
+import { servedMs } from "../runtime/time/served-time.js";
 import type { ClusterAccess } from "./cluster-client.js";
 import { formatValue, HoldfastError } from "./error.js";
 import { type CaughtUpGroup, type CaughtUpMatch, type RecordMatch, type TopicRecord, topicRecord } from "./records.js";
@@ -28,8 +29,8 @@ export async function waitForRecord(
   { topic, partition, where = () => true }: RecordMatch,
   timeoutMs: number,
 ): Promise<TopicRecord> {
-  const deadline = awakeMs() + timeoutMs;
-  const firstFetchDeadline = Math.max(deadline, awakeMs() + FIRST_FETCH_MS);
+  const deadline = servedMs() + timeoutMs;
+  const firstFetchDeadline = Math.max(deadline, servedMs() + FIRST_FETCH_MS);
   const ports = await recordPorts();
   const search = new RecordSearch(where);
   let from = new Map<number, number>();
@@ -54,7 +55,7 @@ export async function waitForRecord(
         stop: () =>
           search.isPending ||
           !access.isCurrent(admin) ||
-          awakeMs() >= (reader.hasFetched ? deadline : firstFetchDeadline),
+          servedMs() >= (reader.hasFetched ? deadline : firstFetchDeadline),
       });
       await reader.read((record) => search.offer(topicRecord(record, decoder)));
       from = reader.nextOffsets();
@@ -69,7 +70,7 @@ export async function waitForRecord(
     const found = await search.settle(firstFetchDeadline);
     if (found !== null) return found;
     if (search.isPending) problem = " `where` has not settled for the next one.";
-  } while (awakeMs() < deadline);
+  } while (servedMs() < deadline);
   access.requireOpen();
   const { rejected } = search;
   throw new HoldfastError(
@@ -109,7 +110,7 @@ class RecordSearch {
     const { pending } = this;
     if (pending === null) return this.found;
     await new Promise<void>((resolve, reject) => {
-      const timer = afterAwakeMs(deadline - awakeMs(), resolve);
+      const timer = afterAwakeMs(deadline - servedMs(), resolve);
       const onSettled = (): void => {
         this.pending = null;
         resolve();
@@ -141,7 +142,7 @@ export async function waitForCaughtUp(
   match: CaughtUpMatch,
   timeoutMs: number,
 ): Promise<CaughtUpGroup> {
-  const deadline = awakeMs() + timeoutMs;
+  const deadline = servedMs() + timeoutMs;
   const endsByTopic = new Map<string, readonly PartitionEnd[]>();
   for (let lastAdmin: Admin | null = null; ; await pause(POLL_MS)) {
     access.requireOpen();
@@ -156,7 +157,7 @@ export async function waitForCaughtUp(
       return error.message.replace(/\.$/, "");
     });
     if (typeof result !== "string") return result;
-    if (awakeMs() >= deadline) {
+    if (servedMs() >= deadline) {
       const text = `The group ${formatValue(match.group)} did not catch up within ${timeoutMs} ms: ${result}.`;
       throw new HoldfastError("TIMEOUT", text);
     }

@@ -6,7 +6,7 @@ import { ownRegistry } from "../admin/registry/own-registry.js";
 import { closableRuntime } from "../cluster/awake-runtime.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { NoResponseFailure } from "../runtime/failure.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
+import { servedMs } from "../runtime/time/served-time.js";
 import type { ClusterAccess } from "./cluster-client.js";
 import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
 import { HoldfastError } from "./error.js";
@@ -42,7 +42,7 @@ export class RemoteAccess implements ClusterAccess {
     const registry = ownRegistry(registryUrl.split(","), runtime);
     const state = { isOpen: false };
     const isOpen = (): boolean => state.isOpen;
-    for (const deadline = awakeMs() + WAIT_TIMEOUT_MS; ; ) {
+    for (const deadline = servedMs() + WAIT_TIMEOUT_MS; ; ) {
       let admin: Admin | undefined;
       try {
         admin = await Admin.connect(bootstrapServers, undefined, undefined, closableRuntime(runtime, isOpen), isOpen);
@@ -52,7 +52,7 @@ export class RemoteAccess implements ClusterAccess {
       } catch (error) {
         admin?.close();
         const isSilent = error instanceof NoResponseFailure && error.code === "TIMEOUT";
-        if (!isSilent || awakeMs() > deadline) throw error;
+        if (!isSilent || servedMs() > deadline) throw error;
       }
     }
   }

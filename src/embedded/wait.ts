@@ -6,8 +6,8 @@ import { LATEST, listOffsets } from "../admin/records/partition-offsets.js";
 import { counted } from "../core/base/text.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { Failure } from "../runtime/failure.js";
-import { awakeMs } from "../runtime/time/awake-time.js";
 import { clearTimeout, performance, setTimeout } from "../runtime/time/real-time.js";
+import { servedMs } from "../runtime/time/served-time.js";
 import type { ClusterAccess } from "./cluster-client.js";
 import { formatValue, HoldfastError } from "./error.js";
 import type { EventLog, GroupEvent, HighWatermarkEvent, HoldfastEvent, IsrEvent, LeaderEvent } from "./events.js";
@@ -169,7 +169,7 @@ export class Wait<N extends StateName> {
    * STOPPED if the cluster is stopped.
    */
   async run(timeoutMs: number): Promise<WaitResults[N]> {
-    const deadline = awakeMs() + timeoutMs;
+    const deadline = servedMs() + timeoutMs;
     const { events } = this.access;
     await events?.subscribe();
     let matched: HoldfastEvent | null = null;
@@ -184,7 +184,7 @@ export class Wait<N extends StateName> {
         if (found !== null) return found as unknown as WaitResults[N];
         if (matched !== null) continue;
         this.access.requireOpen();
-        const left = deadline - awakeMs();
+        const left = deadline - servedMs();
         if (left <= 0) {
           const text = `The condition ${this.name} ${formatValue(this.match)} was not met within ${timeoutMs} ms: ${this.lastState}.`;
           throw new HoldfastError("TIMEOUT", text);

@@ -13,6 +13,7 @@ import { NodeDisk } from "../../runtime/disk/disk.js";
 import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
 import { ExitCode, Failure, ListenFailure } from "../../runtime/failure.js";
 import { setImmediate } from "../../runtime/time/real-time.js";
+import { servedMs } from "../../runtime/time/served-time.js";
 import { awakeRuntime } from "../awake-runtime.js";
 import { type ExistingCluster, openPersistentDirectory, release, saveClusterState } from "../data-directory.js";
 import { newUuid } from "../engines/meta-properties.js";
@@ -54,7 +55,7 @@ import {
   latestImage,
   removeFromGroups,
 } from "./restored-brokers.js";
-import { startLimit, withTimeout } from "./work-limit.js";
+import { withTimeout } from "./work-limit.js";
 
 export interface InProcessOptions {
   /**
@@ -332,12 +333,12 @@ export class InProcessCluster implements RunningCluster {
 
   /** Waits until `unfinished` returns null. On timeout, throws a `Failure` that begins with `problem`. */
   private async waitForWork(problem: string, timeoutMs: number, unfinished: () => string | null): Promise<void> {
-    const leftMs = startLimit(timeoutMs);
+    const deadline = servedMs() + timeoutMs;
     for (;;) {
       this.requireNotStopped();
       const reason = unfinished();
       if (reason === null) return;
-      if (leftMs() < 0) {
+      if (servedMs() > deadline) {
         throw new Failure(
           `${problem} ${reason} after ${timeoutMs / 1000} s.`,
           "Check that each partition has a leader and enough in-sync replicas.",
@@ -361,8 +362,8 @@ export class InProcessCluster implements RunningCluster {
 
   /** Starts a rebalance of a group. Throws a `Failure` if the group has no consumers or no coordinator. */
   async rebalance(groupId: string): Promise<void> {
-    const leftMs = startLimit(DUE_WORK_TIMEOUT_MS);
-    for (let next = 0; leftMs() > 0; next++) {
+    const deadline = servedMs() + DUE_WORK_TIMEOUT_MS;
+    for (let next = 0; servedMs() < deadline; next++) {
       this.requireNotStopped();
       const hasGroups = latestImage(this.brokers)?.topics.byName.has(GROUP_COORDINATOR.topic);
       const outcome = hasGroups ? await this.brokers[next % this.brokers.length].rebalance(groupId) : "no-members";

@@ -2,7 +2,7 @@ import type { BrokerViews } from "../../admin/broker-views.js";
 import { pause } from "../../admin/readiness.js";
 import type { RunningBroker } from "../../cluster/running-cluster.js";
 import { Failure } from "../../runtime/failure.js";
-import { awakeMs } from "../../runtime/time/awake-time.js";
+import { servedMs } from "../../runtime/time/served-time.js";
 import { asHoldfastError, HoldfastError } from "../error.js";
 import { RestoredFailure, type RestoreQueue } from "./restore-queue.js";
 
@@ -22,11 +22,11 @@ export class ClusterWaits {
 
   async waitUntilServing(broker: RunningBroker, when: string, timeoutMs: number): Promise<void> {
     const { id } = broker.plan;
-    const deadline = awakeMs() + timeoutMs;
+    const deadline = servedMs() + timeoutMs;
     for (;;) {
       const reason = await this.whyNotServing(id);
       if (reason === null) return;
-      if (awakeMs() > deadline || broker.state !== "running") {
+      if (servedMs() > deadline || broker.state !== "running") {
         throw new HoldfastError("NOT_READY", `Broker ${id} is not ready ${when}: ${reason}.`);
       }
       await pause(POLL_MS);
@@ -47,7 +47,7 @@ export class ClusterWaits {
   }
 
   async waitUntilInSync(topic: string, timeoutMs: number): Promise<void> {
-    const deadline = awakeMs() + timeoutMs;
+    const deadline = servedMs() + timeoutMs;
     const { begun } = this.restores;
     for (;;) {
       const reason = await this.views.whyNotInSync(topic).catch((error: unknown) => {
@@ -58,7 +58,7 @@ export class ClusterWaits {
       });
       if (reason === null) return;
       if (this.restores.begun !== begun) throw new RestoredFailure();
-      if (awakeMs() > deadline) {
+      if (servedMs() > deadline) {
         throw new HoldfastError("NOT_READY", `The topic ${topic} was not in sync within ${timeoutMs} ms: ${reason}.`);
       }
       await pause(POLL_MS);
