@@ -6,17 +6,15 @@ import { inParallel } from "./parallel.js";
 import { manifestName, objectName, ownerOfManifests, Repository, stampOf } from "./repository.js";
 import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.js";
 import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.js";
-import { CHAINS, chainName } from "./rounds/round.js";
+import { baseOfChain, chainName } from "./rounds/round.js";
 import { Timeline } from "./rounds/timeline.js";
-import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, STAMP } from "./store.js";
+import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, RETIRED, STAMP } from "./store.js";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
 const WRITER = ".latest-writer";
 /** Number of objects that are removed after each check that no other writer has started. */
 const OBJECTS_PER_CHECK = 100;
-/** The folder with the lists of objects whose backups were rotated out. Each list is named after its time. */
-const RETIRED = "retired";
-/** Time for which those objects stay, because a restore may still be reading them, in ms. */
+/** Time for which retired objects stay, because a restore may still be reading them, in ms. */
 export const GRACE_MS = 86_400_000;
 
 export type RemovalReason = {
@@ -215,17 +213,13 @@ export class RepositoryWriter {
 
   /** Returns the retired objects that must stay, the lists whose time is over, and the bases that any list names. */
   private async retired(nowMs: number): Promise<{ spared: Set<string>; expired: string[]; bases: number[] }> {
-    const { store } = this;
-    const [spared, expired, bases] = [new Set<string>(), [] as string[], [] as number[]];
-    await inParallel([...(await store.list(RETIRED)).keys()], store.lanes ?? 1, async (list) => {
-      const isOver = Number(/\/(\d+)-\d+\.txt$/.exec(list)?.[1]) + GRACE_MS <= nowMs;
-      if (isOver) expired.push(list);
-      for (const name of new TextDecoder().decode((await store.get(list)) ?? undefined).split("\n")) {
-        if (!isOver) spared.add(name);
-        if (name.startsWith(`${CHAINS}/`)) bases.push(Number(name.slice(CHAINS.length + 1)));
-      }
-    });
-    return { spared, expired, bases };
+    const lists = [...(await this.repository.retiredLists())];
+    const isOver = (list: string): boolean => Number(/\/(\d+)-\d+\.txt$/.exec(list)?.[1]) + GRACE_MS <= nowMs;
+    return {
+      spared: new Set(lists.flatMap(([list, names]) => (isOver(list) ? [] : names))),
+      expired: lists.map(([list]) => list).filter(isOver),
+      bases: lists.flatMap(([, names]) => names.flatMap((name) => baseOfChain(name) ?? [])),
+    };
   }
 
   /** Plans a rotation, and reads back the objects by which the remaining backups differ from the removed ones. */

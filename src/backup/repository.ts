@@ -5,7 +5,9 @@ import { ProtocolError } from "../core/protocol/protocol-error.js";
 import { decodeBootstrap } from "../core/server/bootstrap-file.js";
 import { NodeCompression } from "../runtime/codecs/compression.js";
 import { Failure } from "../runtime/failure.js";
-import { type BackupStore, MANIFESTS, OBJECTS, STAMP } from "./store.js";
+import { inParallel } from "./parallel.js";
+import { baseOfChain, CHAINS } from "./rounds/round.js";
+import { type BackupStore, MANIFESTS, OBJECTS, RETIRED, STAMP } from "./store.js";
 
 const FORMAT = "holdfast-backup";
 const VERSION = 1;
@@ -64,11 +66,30 @@ export class Repository {
     const names = [...(await store.list(MANIFESTS)).keys()];
     const listed = names.flatMap((name) => /\/(\d{6,15})\.json$/.exec(name)?.[1] ?? []).map(Number);
     const { backups } = parseStamp((await store.get(STAMP)) ?? new Uint8Array(0));
-    const recorded: number[] = Array.isArray(backups) ? backups.filter((id) => Number.isSafeInteger(id) && id > 0) : [];
+    const recorded: number[] = Array.isArray(backups)
+      ? backups.filter((id) => Number.isSafeInteger(id) && id > 0)
+      : await this.summarizedBases();
     const ids = [...new Set([...listed, ...recorded])].sort((a, b) => a - b);
     // A writer may have died between a manifest and the stamp.
     for (let id = (ids.at(-1) ?? 0) + 1; (await store.get(manifestName(id))) !== null; id++) ids.push(id);
     return ids;
+  }
+
+  /** Returns the names in each list of retired objects, by the list's name. */
+  async retiredLists(): Promise<Map<string, string[]>> {
+    const { store } = this;
+    const lists = new Map<string, string[]>();
+    await inParallel([...(await store.list(RETIRED)).keys()], store.lanes ?? 1, async (list) => {
+      lists.set(list, new TextDecoder().decode((await store.get(list)) ?? undefined).split("\n"));
+    });
+    return lists;
+  }
+
+  /** Stands in for the ids of a lost stamp, so that a base which is lost too is noticed, and keeps its number. */
+  private async summarizedBases(): Promise<number[]> {
+    const names = [...(await this.store.list(CHAINS)).keys()];
+    const retired = names.length === 0 ? [] : [...(await this.retiredLists()).values()].flat();
+    return names.flatMap((name) => (retired.includes(name) ? [] : (baseOfChain(name) ?? [])));
   }
 
   /** Like `ids`, but throws a `Failure` if `id` is not among them. */

@@ -46,6 +46,8 @@ export async function fits(write: Promise<unknown>): Promise<boolean> {
 
 export const MANIFESTS = "backups";
 export const OBJECTS = "objects";
+/** The folder with the lists of objects whose backups were rotated out. Each list is named after its time. */
+export const RETIRED = "retired";
 /** The object that marks a place as Holdfast's. It is written first. */
 export const STAMP = "holdfast-backup.json";
 /** The object that holds the space for the end mark of a promotion. */

@@ -113,6 +113,17 @@ test("run names what earlier moments lack, and stores a missing summary and stam
   assert.ok([chainName(2), chainName(3), STAMP].every((name) => objects.has(name)));
 });
 
+test("a base that is lost together with the stamp is named, and keeps its number", async () => {
+  const rounds = await RoundsScene.start();
+  await rounds.base();
+  const { takenAt: at } = await rounds.base();
+  assert.deepEqual((await rounds.expire(1, 1000)).backups, [1]);
+  for (const name of [STAMP, manifestName(2)]) rounds.store.objects.delete(name);
+  assert.equal((await rounds.base()).chain.base, 3);
+  await assert.rejects(rounds.restored({ at }), { message: `${manifestName(2)} is damaged or missing.` });
+  assert.deepEqual((await listed(rounds)).missing, [manifestName(2)]);
+});
+
 test("verify names every missing object, and no moment as good that lacks one", async () => {
   const rounds = await RoundsScene.start();
   const written = [await rounds.base()];

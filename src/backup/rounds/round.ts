@@ -134,6 +134,12 @@ export function chainName(base: number): string {
   return `${CHAINS}/${String(base).padStart(6, "0")}`;
 }
 
+/** Reverses `chainName`. Returns null for any other object. */
+export function baseOfChain(name: string): number | null {
+  const base = Number(name.slice(CHAINS.length + 1));
+  return Number.isSafeInteger(base) && base > 0 && name === chainName(base) ? base : null;
+}
+
 /** Returns the SHA-256 of the rest in hexadecimal, the header's length, the header as gzipped JSON, and the body. */
 export function seal(header: object, body: Uint8Array = new Uint8Array(0)): Uint8Array {
   const packed = gzipSync(JSON.stringify(header), { level: 1 });
