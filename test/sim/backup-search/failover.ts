@@ -40,7 +40,7 @@ export class Failover {
       await Promise.all(followers.map((each) => this.promote(each)));
     else
       for (const each of followers)
-        await this.promote(each).then(() => operator.runtime.pause(random.pick([0, 20_000])));
+        await this.promote(each).then(() => operator.runtime.pause(random.pick([0, 20_000, 20_000])));
     if (promoted.size === 0 || promoted.size < followers.length) return null;
     const [mark] = promoted.values();
     const { rounds } = await inspector.timeline();

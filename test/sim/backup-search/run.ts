@@ -22,9 +22,13 @@ export interface Outcome {
   readonly restores: number;
 }
 
+/** Whether the main site is stopped, lost, or given up while it runs. */
+type Loss = "planned" | "lost" | "alive";
+
 /** Replaces some of a seed's draws, so that the conditions of a rare fault occur often. */
 export interface Focus extends Partial<Plan> {
   readonly kinds?: readonly StepKind[];
+  readonly loss?: Loss;
 }
 
 export function commandFor(seed: number): string {
@@ -32,7 +36,7 @@ export function commandFor(seed: number): string {
 }
 
 /** Seeds must run one after the other. */
-export async function runSeed(seed: number, { kinds, ...focus }: Focus = {}): Promise<Outcome> {
+export async function runSeed(seed: number, { kinds, loss, ...focus }: Focus = {}): Promise<Outcome> {
   // Loading the codecs takes real time.
   await recordPorts();
   const story: string[] = [];
@@ -41,7 +45,10 @@ export async function runSeed(seed: number, { kinds, ...focus }: Focus = {}): Pr
   let problem: string | null = null;
   try {
     const results: (NewCluster | null)[] = [];
-    await sites.world.play(async (operator) => void results.push(await operate(sites, operator, kinds)), LIMIT_MS);
+    await sites.world.play(
+      async (operator) => void results.push(await operate(sites, operator, kinds, loss)),
+      LIMIT_MS,
+    );
     results[0]?.judge(await readNewCluster(sites, results[0]));
   } catch (error) {
     problem = error instanceof Violation ? error.message : String((error as Error).stack);
@@ -51,7 +58,12 @@ export async function runSeed(seed: number, { kinds, ...focus }: Focus = {}): Pr
   return { problem, story, restores: sites.destinations.reduce((sum, { inspector }) => sum + inspector.restores, 0) };
 }
 
-async function operate(sites: Sites, operator: Program, given: Focus["kinds"]): Promise<NewCluster | null> {
+async function operate(
+  sites: Sites,
+  operator: Program,
+  given?: Focus["kinds"],
+  loss?: Loss,
+): Promise<NewCluster | null> {
   const { world, plan, destinations } = sites;
   const { random } = world;
   const audit = async (): Promise<void> => {
@@ -75,7 +87,11 @@ async function operate(sites: Sites, operator: Program, given: Focus["kinds"]): 
     if (random.chance(0.5)) await requireErasure(sites, operator);
   }
   steps.abandon();
-  await loseSite(sites, operator);
+  await loseSite(
+    sites,
+    operator,
+    loss ?? random.pick<Loss>(plan.hasStandby ? ["planned", "lost", "alive"] : ["planned", "lost"]),
+  );
   await audit();
   return plan.hasStandby ? new Failover(sites, operator).run() : restoreNodes(sites);
 }
@@ -103,16 +119,14 @@ async function setUp(sites: Sites, operator: Program): Promise<void> {
 }
 
 /** The place then responds, but may be full or slow. Unless the site is really lost, its writer keeps running. */
-async function loseSite(sites: Sites, operator: Program): Promise<void> {
+async function loseSite(sites: Sites, operator: Program, way: Loss): Promise<void> {
   const { world, plan, writers } = sites;
   const [{ place }] = sites.destinations;
-  const way = world.random.pick(
-    plan.hasStandby ? (["planned", "lost", "alive"] as const) : (["planned", "lost"] as const),
-  );
   place.errorRate = 0;
   if (way === "alive") {
     world.tell("The main site is given up, although it still runs.");
-    place.slowMs = world.random.pick([0, 15_000]);
+    // Without conditional writes, a slow round can arrive after the end mark.
+    place.slowMs = plan.hasConditionalWrites ? world.random.pick([0, 15_000]) : 15_000;
     sites.applications.isResting = false;
     return operator.runtime.pause(world.random.below(5000));
   }

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SeededRandom } from "../../../src/core/base/random.js";
+import { drawPlan } from "./plan.js";
 import { commandFor, runSeed } from "./run.js";
+import { Sites } from "./sites.js";
+import { Steps } from "./steps.js";
 
 for (let seed = 1; seed <= 8; seed++) {
   test(`seed ${seed} finds no fault in a backup`, async () => {
@@ -12,4 +16,13 @@ for (let seed = 1; seed <= 8; seed++) {
 
 test("a seed tells the same story each time", async () => {
   assert.deepEqual(await runSeed(7), await runSeed(7));
+});
+
+test("the operator removes nothing from a full place that cannot be opened", async () => {
+  const sites = new Sites(1, drawPlan(new SeededRandom(1)), []);
+  await sites.world.play((operator) => new Steps(sites, operator).fillPlace(), 60_000);
+  assert.deepEqual(
+    sites.world.story.filter((line) => line.includes("removes")),
+    [],
+  );
 });

@@ -175,7 +175,9 @@ export class Steps {
     place.capacityBytes = place.usedBytes + sites.world.random.pick([0, 0, 3000]);
     this.fault(`${place.name} is full`, [10, 40], () => (place.capacityBytes = Number.POSITIVE_INFINITY));
     await operator.runtime.pause(6000);
-    const ids = await (await Repository.open(place.contents)).ids();
+    const repository = await orFailure(Repository.open(place.contents));
+    if (repository instanceof Failure) return;
+    const ids = await repository.ids();
     const [id] = ids;
     if (!ids.some((each) => each > id && inspector.bases.has(each)) || sites.world.random.chance(0.5)) return;
     sites.world.tell(`The operator removes backup ${id} from ${place.name}.`);
