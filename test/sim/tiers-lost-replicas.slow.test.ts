@@ -4,7 +4,9 @@ import { SeededRandom } from "../../src/core/base/random.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { readNode } from "../../src/core/server/recovery/node-contents.js";
 import { followSurvivor, rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.js";
+import { BROKER_PORT } from "../../src/sim/broker-program.js";
 import { DiskDamage } from "../../src/sim/disk/damage.js";
+import type { SimDisk } from "../../src/sim/disk/sim-disk.js";
 import { PER_SEGMENT, ROUND_MS, TIERED, TieredCluster } from "./tiered-cluster.js";
 
 const INDEX = "__remote_log_metadata";
@@ -93,6 +95,54 @@ test("an only replica that returns from a copy waits for the index of its remote
   cluster.start(indexBroker);
   cluster.until(() => leads(cluster), 30_000, "t has a leader");
   assert.equal(cluster.offsetFor(-1), 30);
+});
+
+/** Returns a cluster that has lost power right after broker 3 uploaded a segment, and that broker's earlier files. */
+function afterPowerLoss(): { cluster: TieredCluster; older: ReturnType<SimDisk["copyFiles"]> } {
+  const cluster = new TieredCluster({ nodes: 3, properties: { "holdfast.ack.after": "fsync" } });
+  cluster.createTopic({ "min.insync.replicas": "2" }, [1, 2], INDEX);
+  cluster.createTopic(TIERED, [3]);
+  cluster.run(3000);
+  const older = cluster.disk(3).copyFiles();
+  cluster.produce(PER_SEGMENT + 1);
+  cluster.until(() => cluster.node(1).replicas?.partition(INDEX, 0)?.log?.highWatermark === 2, 10_000, "the upload");
+  // The state is saved within this time, but the high watermark is not.
+  cluster.run(100);
+  for (const id of cluster.ids) cluster.kill(id, true);
+  cluster.disconnect();
+  return { cluster, older };
+}
+
+/** Starts all nodes, but keeps the index's leader from its follower until the returned function is called. */
+function startWithLaggingIndex(cluster: TieredCluster): () => void {
+  const unblocks = [cluster.block(1, 2, "drop", BROKER_PORT), cluster.block(2, 1, "drop", BROKER_PORT)];
+  cluster.startAll();
+  cluster.run(8000);
+  const index = cluster.node(cluster.partition(INDEX).leader).replicas?.partition(INDEX, 0);
+  assert.deepEqual([index?.isLeader, index?.log?.highWatermark, index?.log?.appendEndOffset], [true, 0, 2]);
+  return () => {
+    for (const unblock of unblocks) unblock();
+  };
+}
+
+test("an only replica that returns from a copy waits until the index's new leader shows all committed segments", () => {
+  const { cluster, older } = afterPowerLoss();
+  new DiskDamage(cluster.disk(3), new SeededRandom(1)).restoreCopy("/data", older);
+  const heal = startWithLaggingIndex(cluster);
+  assert.deepEqual([cluster.partition().leader, leads(cluster)], [3, false]);
+  heal();
+  cluster.until(() => leads(cluster), 60_000, "t has a leader");
+  cluster.written.length = PER_SEGMENT;
+  cluster.assertReadable();
+});
+
+test("a wrong store is not claimed while the index's new leader does not show the committed segments", () => {
+  const { cluster } = afterPowerLoss();
+  cluster.store.segments.clear();
+  cluster.store.objects.clear();
+  startWithLaggingIndex(cluster)();
+  cluster.until(() => /is not the store that this cluster has used/.test(cluster.transcript()), 60_000, "a warning");
+  assert.deepEqual([...cluster.store.objects.keys()], []);
 });
 
 for (const nodes of [1, 3])

@@ -18,6 +18,7 @@ import {
 } from "../protocol/records/batch.js";
 import { buildBatch, type RecordInput } from "../protocol/records/builder.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
+import { OffsetSpec } from "../replication/operations/list-offsets.js";
 import { areAscending, type RemoteSegment, RemoteSegments } from "./remote-segments.js";
 import {
   decodeSegmentEvent,
@@ -33,6 +34,8 @@ import { REQUEST_TIMEOUT_MS, requireSuccess, type TierContext } from "./tier-con
 const FETCH_BYTES = 131072;
 /** First Fetch version with topic ids. */
 const FETCH_VERSION = 13;
+/** First ListOffsets version with `OFFSET_NOT_AVAILABLE`. */
+const LIST_OFFSETS_VERSION = 5;
 const SEGMENTS_PER_WRITE = 200;
 
 type EventDetails = Partial<Pick<SegmentEvent, "added" | "checksums">>;
@@ -58,7 +61,7 @@ class MetadataPartition {
 /**
  * Reads and writes `__remote_log_metadata` as a client (Kafka: TopicBasedRemoteLogMetadataManager).
  * A broker knows a prefix of each partition, and nothing fences a former leader's writes. Decisions
- * must therefore rest on events that were read, never on the absence of one.
+ * must therefore rest on events that were read. The absence of one counts only after `readCommitted`.
  */
 export class MetadataTopic {
   private readonly context: TierContext;
@@ -114,6 +117,29 @@ export class MetadataTopic {
       });
     });
     if (error instanceof TierError) throw error;
+  }
+
+  /**
+   * Reads all events that the partition `index` has committed, or throws TierError. A catch-up may miss some, because a
+   * new leader's high watermark can be outdated. A fetch does not show that, but ListOffsets fails meanwhile.
+   */
+  *readCommitted(index: number): Task {
+    // A caller that can do without the rest still gets what is visible.
+    yield* this.catchUp(index);
+    const { leader, leaderEpoch: currentLeaderEpoch } = this.leaderOf(index);
+    const partitions = [{ partitionIndex: index, currentLeaderEpoch, timestamp: OffsetSpec.LATEST }];
+    const body = { replicaId: -1, topics: [{ name: REMOTE_METADATA_TOPIC, partitions }] };
+    const { topics } = yield* this.context.call(leader, Apis.ListOffsets, LIST_OFFSETS_VERSION, body);
+    const what = `finding the end of ${REMOTE_METADATA_TOPIC}-${index}`;
+    yield* this.readUpTo(index, requireSuccess(topics[0]?.partitions[0], what).offset, what);
+  }
+
+  private *readUpTo(index: number, end: number, what: string): Task {
+    // The first catch-up may be one that began before that end was committed.
+    for (let attempt = 0; this.partitionAt(index).nextOffset < end; attempt++) {
+      if (attempt === 2) throw new TierError(`${what} could not be confirmed`);
+      yield* this.catchUp(index);
+    }
   }
 
   private *readToEnd(index: number, partition: MetadataPartition): Task {
@@ -234,10 +260,6 @@ export class MetadataTopic {
     });
     const what = `writing to ${REMOTE_METADATA_TOPIC}-${index}`;
     const end = requireSuccess(responses[0]?.partitionResponses[0], what).baseOffset + events.length;
-    // The first catch-up may be one that began before the write.
-    for (let attempt = 0; this.partitionAt(index).nextOffset < end; attempt++) {
-      if (attempt === 2) throw new TierError(`${what} could not be confirmed`);
-      yield* this.catchUp(index);
-    }
+    yield* this.readUpTo(index, end, what);
   }
 }

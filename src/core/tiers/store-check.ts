@@ -32,12 +32,11 @@ export function* requireOwnSegments(store: RemoteStore, log: Log, segments: Remo
  * Throws TierError if the cluster has remote segments, but the store does not have the newest segment of
  * any partition that is tried, and is not marked as a replacement.
  */
-export function* requireClusterSegments({ store, host, ports }: TierContext, metadata: MetadataTopic): Task {
+export function* requireClusterSegments({ store, host }: TierContext, metadata: MetadataTopic): Task {
   if (yield* isReplacement(store)) return;
-  const sinceMs = ports.clock.monotonicMs();
   const missing: RemoteSegmentInfo[] = [];
   for (let index = 0; index < (metadata.topic?.partitions.length ?? 0) && missing.length < MAX_PROBES; index++) {
-    yield* metadata.catchUp(index, sinceMs);
+    yield* metadata.readCommitted(index);
     for (const { name, byId } of metadata.segmentsIn(index)) {
       if (missing.length === MAX_PROBES || !host.replicas.image.topics.byId.has(name.topicId)) continue;
       const newest = [...byId.values()].findLast(

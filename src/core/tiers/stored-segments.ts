@@ -45,7 +45,7 @@ export class StoredSegments {
     const { isCopy } = context.owner.membership.permit;
     const read = this.readSaved(log);
     const result = requiresSaved ? yield* read : yield* attempt(context.within(OPTIONAL_WAIT_MS, read), TierError);
-    const indexError = yield* attempt(metadata.catchUp(metadata.indexOf(log)), TierError);
+    const indexError = yield* attempt(metadata.readCommitted(metadata.indexOf(log)), TierError);
     if (result instanceof TierError && indexError instanceof TierError) throw result;
     // A copy does not read the saved state, so the topic is its only index.
     if (isCopy && indexError instanceof TierError) throw indexError;
