@@ -16,7 +16,7 @@ export function writeTypes(root, modules) {
   for (const path of found) {
     const copy = join(target, path.slice(source.length));
     mkdirSync(dirname(copy), { recursive: true });
-    writeFileSync(copy, withSchemaImport(readFileSync(path, "utf8")));
+    writeFileSync(copy, withTabs(withSchemaImport(readFileSync(path, "utf8"))));
   }
 }
 
@@ -24,6 +24,11 @@ export function writeTypes(root, modules) {
 function withSchemaImport(text) {
   const [inline, path] = /import\(("[^"]*\/schema\.js")\)/.exec(text) ?? [];
   return inline === undefined ? text : `import type * as $ from ${path};\n${text.replaceAll(inline, () => "$")}`;
+}
+
+/** Indents with tabs, because the messages' types are nested deeply, and tsc writes four spaces for each level. */
+function withTabs(text) {
+  return text.replace(/^(?: {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4));
 }
 
 /** Adds a declaration file and, recursively, all files that it imports. */
