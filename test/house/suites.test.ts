@@ -25,6 +25,15 @@ test("the gate plans every file, and the long ones last, in an order that its se
   assert.deepEqual(plan("7"), plan("7"));
 });
 
+test("each slow file of the gate has a recorded time (if not, run `npm test -- FILE --save-times`)", async () => {
+  const { TIMES } = await import(script("test-times.mjs"));
+  const planned: string[] = listed(["gate"]).stdout.match(/\S+\.test\.ts/g) ?? [];
+  assert.deepEqual(
+    planned.filter((file) => ownerOf(file)?.stage !== "quick" && typeof TIMES[file]?.cpu !== "number"),
+    [],
+  );
+});
+
 test("invalid arguments of `npm test` are named", () => {
   assert.equal(listed(["--minutes", "soon"]).stderr, "--minutes is soon, but must be a whole number.\n");
   assert.match(listed(["--chnaged"]).stderr, /^Unknown option: --chnaged. Available: --all, --changed/);
