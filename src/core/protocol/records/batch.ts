@@ -214,7 +214,7 @@ export type BatchFlaw = "incomplete" | "size" | "magic" | "offset" | "producer i
 
 export function batchFlaw(b: Uint8Array, at: number, end: number): BatchFlaw | null {
   if (end - at < LOG_OVERHEAD_BYTES) return "incomplete";
-  const length = readInt32(b, at + 8);
+  const length = readInt32(b, at + LENGTH_AT);
   if (length < BATCH_HEADER_BYTES - LOG_OVERHEAD_BYTES) return "size";
   if (end - at < MAGIC_AT + 1) return "incomplete";
   if (b[at + MAGIC_AT] !== 2) return "magic";

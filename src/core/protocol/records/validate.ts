@@ -164,7 +164,7 @@ export class BatchValidator {
   /** Checks the header and CRC of the batch. If they are valid, sets `bytes` to the batch. */
   private checkBatch(b: Uint8Array, rules: ValidationRules, fromClient: boolean, requestVersion: number): boolean {
     if (b.length < LOG_OVERHEAD_BYTES) return this.fail(ErrorCode.INVALID_RECORD, "The record batch is missing.");
-    const length = readInt32(b, 8);
+    const length = readInt32(b, LENGTH_AT);
     if (length < MIN_LENGTH) return this.fail(ErrorCode.CORRUPT_MESSAGE, `The batch length ${length} is invalid.`);
     if (b.length <= MAGIC_AT) return this.fail(ErrorCode.INVALID_RECORD, "The record batch is incomplete.");
     const magic = b[MAGIC_AT];
@@ -232,7 +232,7 @@ export class BatchValidator {
   private checkTrailingBytes(b: Uint8Array, at: number): boolean {
     const rest = b.length - at;
     if (rest < LOG_OVERHEAD_BYTES) return true;
-    const length = readInt32(b, at + 8);
+    const length = readInt32(b, at + LENGTH_AT);
     if (length < MIN_LENGTH) return this.fail(ErrorCode.CORRUPT_MESSAGE, `The batch length ${length} is invalid.`);
     if (rest > MAGIC_AT && b[at + MAGIC_AT] > 2) {
       return this.fail(ErrorCode.CORRUPT_MESSAGE, `Message format ${b[at + MAGIC_AT]} is unknown.`);

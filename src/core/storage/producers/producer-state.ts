@@ -14,7 +14,7 @@ import {
   producerEpoch,
   producerId,
 } from "../../protocol/records/batch.js";
-import { ControlType, markerCoordinatorEpoch, parseControlType } from "../../protocol/records/control.js";
+import { ControlType, controlTypeAt, markerCoordinatorEpoch } from "../../protocol/records/control.js";
 import type { RecordCursor } from "../../protocol/records/cursor.js";
 import { type BatchGuard, VerificationGuard } from "./verification-guard.js";
 
@@ -359,10 +359,7 @@ export class ProducerState {
   }
 
   private applyMarker(b: Uint8Array, at: number, id: number, cursor: RecordCursor): CompletedTransaction | null {
-    cursor.reset(b, at);
-    // Compaction may have removed the marker record but kept the empty batch.
-    if (!cursor.next()) return null;
-    const type = parseControlType(cursor.key);
+    const type = controlTypeAt(cursor, b, at);
     if (type !== ControlType.ABORT && type !== ControlType.COMMIT) return null;
     let entry = this.entries.get(id);
     if (entry === undefined) {
