@@ -26,7 +26,8 @@ export const PARTS = parseParts(readFileSync(new URL("../.ci/parts", import.meta
  * @type {(budget: number) => string[]}
  */
 function dueParts(budget) {
-  const valid = new Set(PARTS.filter((part) => obstacleOf(part) === null));
+  const recorded = fixes();
+  const valid = new Set(PARTS.filter((part) => obstacleOf(part, recorded) === null));
   const passedAt = ({ name }) => (results[name]?.failed === 0 ? Date.parse(results[name].date) : 0);
   const due = [];
   for (const part of PARTS.toSorted(
@@ -45,10 +46,8 @@ function select(words) {
   const minutes = words.slice(1).join(" ");
   if (words[0] === "--due")
     return /^\d+$/.test(minutes) ? dueParts(Number(minutes)) : fail(`--due is "${minutes}", but must be in minutes.`);
-  const all = PARTS.map(({ name }) => name);
-  const names = words.length === 0 ? all : [...new Set(words.map((word) => FORMER_NAMES.get(word) ?? word))];
-  const unknown = names.find((name) => !all.includes(name));
-  return unknown === undefined ? names : fail(`Unknown part: ${unknown}. Available: ${all.join(" ")}.`);
+  const parts = words.length === 0 ? PARTS : words.map((word) => partNamed(FORMER_NAMES.get(word) ?? word));
+  return [...new Set(parts.map(({ name }) => name))];
 }
 
 /** @type {(words: string[]) => void} */
@@ -72,15 +71,18 @@ function commitOf(name) {
   return `${headCommit()}${isDirty ? "-dirty" : ""}`;
 }
 
-/** Returns why a part's result does not hold for `HEAD`; null if it does. @type {(part: Part) => string | null} */
-function obstacleOf({ name, command, dependsOn }) {
+/**
+ * Returns why a part's result does not hold for `HEAD`; null if it does.
+ * @type {(part: Part, recorded: import("./candidate.mjs").Fix[]) => string | null}
+ */
+function obstacleOf({ name, command, dependsOn }, recorded) {
   if (!(name in results)) return `${name} has not run.`;
   const { failed, commit } = results[name];
   if (failed > 0) return `${name} failed on ${commit}.`;
   if (commit.endsWith("-dirty") || git("cat-file", "-e", `${commit}^{commit}`) === null)
     return `${name} ran on ${commit}, which is not a commit of this repository.`;
   if (partIn(commit, name)?.command !== command) return `${name} ran on ${commit}, and its command has changed since.`;
-  const laterFixes = fixes().filter((fix) => !contains(commit, fix.commit));
+  const laterFixes = recorded.filter((fix) => !contains(commit, fix.commit));
   const due = laterFixes.find((fix) => isRerunAfter(name, fix));
   if (due !== undefined) return `${name} ran on ${commit}, and must run again after the fix ${due.commit}.`;
   // Any other change lies before the first of these fixes, between two of them, or after the last.
@@ -94,7 +96,8 @@ function obstacleOf({ name, command, dependsOn }) {
 /** Returns the reasons for which the results do not allow publishing `HEAD`. @type {() => string[]} */
 export function releaseObstacles() {
   const open = openFailures().map(({ part, repeat }) => `${part} has an open failure: ${repeat}`);
-  return [...PARTS.flatMap((part) => obstacleOf(part) ?? []), ...open];
+  const recorded = fixes();
+  return [...PARTS.flatMap((part) => obstacleOf(part, recorded) ?? []), ...open];
 }
 
 /** Returns a line with each part's latest result. @type {() => string[]} */

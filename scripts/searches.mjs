@@ -1,12 +1,12 @@
 // @ts-check
 // Keeps every search and its failing seeds in .ci/searches.jsonl: docs/development/testing.md#searches.
 // Lines are only appended, so that searches can run side by side, and no later run hides a failure.
-import { execFileSync, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { ROOT } from "./commits.mjs";
+import { headCommit, ROOT, uncommittedPaths } from "./commits.mjs";
 import { RECORDS } from "./part-list.mjs";
 import { simulatorArguments } from "./seeds.mjs";
 
@@ -19,8 +19,6 @@ import { simulatorArguments } from "./seeds.mjs";
  * @typedef {(Searched | Failed | Closed) & { date: string }} Entry
  */
 
-/** Selects the files whose uncommitted changes mark the commit of a batch as dirty. */
-const CHECKED_PATHS = [".", ...RECORDS.map((path) => `:!${path}`), ":!docs", ":!*.md"];
 const LEDGER = join(ROOT, ".ci", "searches.jsonl");
 const SIMULATOR = "simulator";
 const BACKUPS = "backup-search";
@@ -31,8 +29,6 @@ const BATCHES = new Map([
 ]);
 const MAX_DETAIL = 300;
 
-/** @type {(...args: string[]) => string} */
-const git = (...args) => execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim();
 /** @type {(path: string) => string} */
 const textOf = (path) => (existsSync(path) ? readFileSync(path, "utf8") : "");
 /** @type {(entry: Searched | Failed | Closed) => void} */
@@ -44,9 +40,10 @@ const entries = () =>
     .filter(Boolean)
     .map((line) => JSON.parse(line));
 
-/** @type {() => string} */
+/** Returns `HEAD`, with "-dirty" if anything but records and prose is uncommitted. @type {() => string} */
 function currentCommit() {
-  return git("rev-parse", "--short=8", "HEAD") + (git("status", "--porcelain", "--", ...CHECKED_PATHS) && "-dirty");
+  const isDirty = uncommittedPaths().some((path) => !RECORDS.includes(path) && !/^docs\/|\.md$/.test(path));
+  return `${headCommit()}${isDirty ? "-dirty" : ""}`;
 }
 
 /** Returns why a file has no test with this title, or null if it has. @type {(test: string, title: string) => string | null} */
