@@ -54,6 +54,8 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
     "test/mixed/both-engines-secured.long.test.ts",
   'const hold = await cluster.hold({ api: "OffsetCommit", topic: "orders", times: 1 });':
     "test/embedded/holds.slow.test.ts",
+  "holdfast acl create --principal Group:/billing --operation read --topic orders":
+    "test/browser/sign-in/oidc-provider.test.ts",
   "npm run site": "test/browser/site.test.ts",
   "npm run site -- --into path/of/the/site": "test/browser/site.test.ts",
 };
@@ -75,6 +77,7 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
   "docs/guide/records.md": "npx --no-install holdfast up",
   "docs/guide/recovery.md":
     "npx --no-install holdfast up --data-dir kafka-data --topic orders:1:3\nnpx --no-install holdfast produce orders hello",
+  "docs/guide/team.md": "npx --no-install holdfast up --secure --topic orders --topic payroll",
   "docs/guide/to-apache-kafka.md":
     "npx --no-install holdfast up --topic orders:3:3\nnpx --no-install holdfast up\nnpx --no-install holdfast produce orders hello --bootstrap-server localhost:9092",
   "docs/guide/undo.md": [
@@ -95,7 +98,7 @@ const ADDRESSES = ["localhost:9092", "kafka.example:9092"];
  * Matches commands that run until they are stopped. Readers of the guide continue in a second
  * terminal.
  */
-const IN_FOREGROUND = /^npx --no-install holdfast (up|console)\b(?!.*&$)/;
+const IN_FOREGROUND = /^(npx --no-install )?holdfast (up|console)\b(?!.*&$)/;
 const skipWithoutPython = spawnSync("python3", ["--version"]).status !== 0 && "python3 is not on the PATH";
 /** Languages of code blocks that are neither commands nor programs. */
 const DATA = ["", "diff", "json", "properties", "text", "yaml"];
@@ -200,11 +203,22 @@ class Session {
   }
 }
 
+const RUNNERS: Readonly<Record<string, (session: Session, code: string) => Promise<void>>> = {
+  sh: (session, code) => session.shell(code),
+  python: (session, code) => session.file("python3", "example.py", code),
+  js: (session, code) => session.file("node", "example.mjs", code),
+};
+
 test("NOT_RUN_HERE names only existing examples and test files", () => {
   const first = new Set(examples.map(({ code }) => code.split("\n")[0]));
   const wrong = Object.entries(NOT_RUN_HERE).filter(
     ([line, where]) => !first.has(line) || (where.endsWith(".test.ts") && !existsSync(join(root, where))),
   );
+  assert.deepEqual(wrong, []);
+});
+
+test("every example is in a language that can run here, or runs elsewhere", () => {
+  const wrong = examples.filter((example) => !runsElsewhere(example) && !(example.language in RUNNERS));
   assert.deepEqual(wrong, []);
 });
 
@@ -220,15 +234,8 @@ for (const [index, page] of pages.entries()) {
   test(`the examples in ${page} work as printed`, { skip }, async () => {
     const session = new Session(join(project.folder, `run-${index}`), sample(pages).includes(page));
     if (page in PREPARATIONS) await session.shell(PREPARATIONS[page]);
-    for (const example of own) await run(session, example);
+    for (const { language, code } of own) await RUNNERS[language](session, code);
   });
-}
-
-async function run(session: Session, { language, code }: Example): Promise<void> {
-  if (language === "sh") await session.shell(code);
-  else if (language === "python") await session.file("python3", "example.py", code);
-  else if (language === "js") await session.file("node", "example.mjs", code);
-  else assert.fail(`Examples in ${language} cannot run: ${code}`);
 }
 
 /** Returns the only example that starts with `beginning`, without its comment. */
