@@ -166,6 +166,17 @@ test("a partition whose records have all expired does not use their offsets agai
   assertContinuesAt(cluster, 33, 33);
 });
 
+test("offsets that expired during an outage of the store are not used again either", () => {
+  const cluster = withLostReplica((before) => {
+    before.store.isDown = true;
+    before.deleteRecords(30);
+    before.run(2 * ROUND_MS);
+  });
+  cluster.store.isDown = false;
+  cluster.restart(3);
+  assertContinuesAt(cluster, 30, 30);
+});
+
 test("a replica that is behind the store waits for it, and gives up only a segment that is missing", () => {
   const cluster = withLostReplica();
   cluster.store.isDown = true;

@@ -152,6 +152,11 @@ export class RemoteSegments {
     const next = spans[firstAbove(spans, offset)]?.from ?? end;
     return Math.max(offset, Math.min(this.deletedEnds.get(epoch) ?? 0, next, end));
   }
+
+  /** Returns the highest end of the deleted records whose epoch is `fromEpoch` or later; 0 if there are none. */
+  highestDeletedEnd(fromEpoch: number): number {
+    return [...this.deletedEnds].reduce((max, [epoch, end]) => (epoch < fromEpoch ? max : Math.max(max, end)), 0);
+  }
 }
 
 /** Returns whether both the epochs and their offsets rise strictly. */

@@ -16,7 +16,7 @@ const OPTIONAL_WAIT_MS = 3000;
 
 /** The finished segments of a partition, whatever its replicas know. */
 export interface StoredLog {
-  /** The last log start offset that a leader has saved; 0 if unknown. */
+  /** The last log start offset that a leader has saved, or has shown by deleting all segments; 0 if unknown. */
   readonly start: number;
   /** Newest first, by last leader epoch and then by end offset. */
   readonly segments: readonly RemoteSegment[];
@@ -50,7 +50,8 @@ export class StoredSegments {
     // A copy does not read the saved state, so the topic is its only index.
     if (isCopy && indexError instanceof TierError) throw indexError;
     const saved = result instanceof TierError ? null : result;
-    const { byId, deletedIds } = metadata.segmentsOf(log);
+    const listed = metadata.segmentsOf(log);
+    const { byId, deletedIds } = listed;
     const all = new Map(byId);
     for (const segment of saved === null ? [] : finishedIn(log, saved, context.ports))
       if (!deletedIds.has(segment.id) && (byId.get(segment.id)?.state ?? 0) === SegmentState.COPY_STARTED)
@@ -59,7 +60,10 @@ export class StoredSegments {
     const segments = [...all.values()]
       .filter(({ state, endOffset }) => state === SegmentState.COPY_FINISHED && endOffset >= start)
       .sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.endOffset - a.endOffset);
-    return { start, segments };
+    if (segments.length > 0) return { start, segments };
+    // A finished segment that nothing replaces was below a leader's start, even if that start could not be saved.
+    const deletedEnd = listed.highestDeletedEnd(log.epochs.epochForOffset(log.appendEndOffset - 1));
+    return { start: Math.max(start, deletedEnd), segments };
   }
 
   private *readSaved(log: Log): Task<SavedState | null> {
