@@ -64,11 +64,12 @@ function propertiesOf(id: number, nodes: number): Configs {
   };
 }
 
-/** Returns whether a node's checks at the start accept these configs. */
-export function isAccepted(configs: Configs): boolean {
-  const entries = Object.entries({ ...propertiesOf(1, 1), ...configs });
-  const properties = new Map(entries.map(([name, value]) => [name, { value, line: 0 }]));
-  return nodeConfigFrom({ properties, workingDirectory: "/" }).config !== null;
+/** Returns whether the checks at the start accept these configs on each of so many nodes. */
+export function isAccepted(configs: Configs, nodes: number): boolean {
+  return Array.from({ length: nodes }, (_, i) => ({ ...propertiesOf(i + 1, nodes), ...configs })).every((own) => {
+    const properties = new Map(Object.entries(own).map(([name, value]) => [name, { value, line: 0 }]));
+    return nodeConfigFrom({ properties, workingDirectory: "/" }).config !== null;
+  });
 }
 
 /** A cluster with a dynamic quorum, whose waits throw if a node stops or contains an error. */

@@ -4,9 +4,14 @@ import { Apis } from "../../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../../src/core/protocol/errors.js";
 import { Resource, setConfigs } from "./conversations/configs.js";
 import { produce } from "./conversations/records.js";
+import { isAccepted } from "./input-target.js";
 import { start } from "./run.js";
 
 // Inputs that a sample of seeds may lack. Every wait throws if a node stops or contains an error.
+
+test("a seed with three nodes gets no extreme that only the first node accepts", () => {
+  assert.deepEqual([isAccepted({ "broker.id": "1" }, 1), isAccepted({ "broker.id": "1" }, 3)], [true, false]);
+});
 
 test("a default replication factor beyond 16 bits only keeps topics from being created", () => {
   const c = start(3, { "default.replication.factor": "2147483647" });

@@ -60,21 +60,22 @@ const EXTREMES_PER_SEED = 9;
 export const SEEDS_FOR_ALL_CONFIGS: number = 2 * Math.ceil(FILE_EXTREMES.length / EXTREMES_PER_SEED);
 
 /** Returns the extremes in the nodes' files. Only odd seeds have any. */
-function fileConfigs(seed: number): Configs {
+function fileConfigs(seed: number, nodes: number): Configs {
   let configs: Configs = {};
   for (let i = 0; i < EXTREMES_PER_SEED * (seed % 2); i++) {
     const more = { ...configs, ...FILE_EXTREMES[(((seed - 1) / 2) * EXTREMES_PER_SEED + i) % FILE_EXTREMES.length] };
     // Stopping the node is the purpose of this timeout.
     const givesUp = Number(more["initial.broker.registration.timeout.ms"]) <= 1;
-    if (!givesUp && isAccepted(more)) configs = more;
+    if (!givesUp && isAccepted(more, nodes)) configs = more;
   }
   return configs;
 }
 
 /** Runs a seed, and adds its requests to `counts`. Throws if a node stops, hangs or contains an error. */
 export function runSeed(seed: number, counts: Map<Api, ApiCount>): Client {
-  const configs = fileConfigs(seed);
-  const target = new InputTarget(seed, seed % 5 === 0 ? 3 : 1, configs);
+  const nodes = seed % 5 === 0 ? 3 : 1;
+  const configs = fileConfigs(seed, nodes);
+  const target = new InputTarget(seed, nodes, configs);
   const client = new Client(target, new SeededRandom(seed), counts);
   const unwatch = target.watchEncoding();
   try {
