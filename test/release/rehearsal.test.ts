@@ -105,7 +105,7 @@ describe("a release", { skip: unlessPodman }, () => {
 
   test("nothing is sent without an address, with old results, or if any form would be rejected", async () => {
     assert.match(await run("clone", PUBLISH), /^Nothing was published/);
-    await assert.rejects(run("clone", PUBLISH, {}, owner), /is not the code of this commit/);
+    await assert.rejects(run("clone", PUBLISH, {}, owner), /\.ci\/full has not passed on this code:/);
     await run("clone", PASS_ALL_PARTS);
     await assert.rejects(
       run("clone", PUBLISH, {}, { ...owner, HOLDFAST_PUBLISH_CHART: "charts" }),
