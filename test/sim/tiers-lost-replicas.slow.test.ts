@@ -8,7 +8,7 @@ import type { SimDisk } from "../../src/sim/disk/sim-disk.js";
 import { rebuildQuorum } from "./deletion/incidents.js";
 import type { StoryCluster } from "./story/cluster.js";
 import { NO_UNDO, NOT_DURABLE, ROUND_MS } from "./story/options.js";
-import { PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
+import { electBehindStore, PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
 import { ALL_BROKERS } from "./story/topics.js";
 
 const INDEX = "__remote_log_metadata";
@@ -175,6 +175,49 @@ test("offsets that expired during an outage of the store are not used again eith
   cluster.store.isDown = false;
   cluster.restart(3);
   assertContinuesAt(cluster, 30, 30);
+});
+
+/**
+ * Returns a cluster in which broker 3 leads again with the offsets 0 to 7. Meanwhile, broker 2 has deleted its own
+ * history of the offsets 0 to 29, but could not save its start.
+ */
+function afterOtherHistoryExpired(): StoryCluster {
+  const cluster = tieredCluster({ nodes: 4, controllers: 1, properties: NO_UNDO });
+  cluster.createTopic(INDEX, [4], { "min.insync.replicas": "1" });
+  cluster.createTopic("t", [2, 3], { ...TIERED, "unclean.leader.election.enable": "true" });
+  cluster.fill(5);
+  cluster.shutdown(3);
+  upload(cluster, 30);
+  cluster.kill(2);
+  electBehindStore(cluster, 3);
+  cluster.written.length = 5;
+  cluster.fill(3, { label: "kept" });
+  cluster.kill(3);
+  cluster.start(2);
+  cluster.until(() => cluster.leads(2), 30_000, "broker 2 leads");
+  cluster.store.isDown = true;
+  cluster.deleteRecords(30);
+  cluster.run(2 * ROUND_MS);
+  cluster.kill(2);
+  cluster.store.isDown = false;
+  cluster.start(3);
+  cluster.until(() => cluster.leads(3), 30_000, "broker 3 leads");
+  return cluster;
+}
+
+test("deleted segments of an earlier epoch do not raise the start of a log that has replaced their records", () => {
+  afterOtherHistoryExpired().assertReadable();
+});
+
+test("deleted segments do not hide the remaining ones from a replica with a new disk", () => {
+  const cluster = afterOtherHistoryExpired();
+  upload(cluster, 10);
+  cluster.kill(3);
+  cluster.disk(3).wipe();
+  cluster.restart(3);
+  cluster.until(() => leads(cluster), 30_000, "t has a leader");
+  cluster.written.length = 10;
+  cluster.assertReadable();
 });
 
 test("a replica that is behind the store waits for it, and gives up only a segment that is missing", () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/core/base/random.js";
 import { offsetName } from "../../../src/core/storage/files/file-names.js";
+import { OWN_FILES } from "../../../src/core/storage/files/own-files.js";
 import { SEGMENTS_PER_TURN } from "../../../src/core/storage/segment-lifecycle.js";
 import { DiskDamage } from "../../../src/sim/disk/damage.js";
 import { directoryCluster, moveHalfway, TO, throttle, untilIn, watchDisk, withLog } from "../directories.js";
@@ -208,6 +209,42 @@ test("a start cuts a torn log although the disk has no room for a copy of the ta
     names().filter((name) => name.startsWith("t-0")),
     ["t-0"],
   );
+});
+
+for (const when of ["runs", "is stopped"])
+  test(`two partitions whose folders are swapped while their node ${when} take them over, and are repaired`, () => {
+    const cluster = filledCluster();
+    cluster.createTopic("other", [1, 2, 3], SMALL_SEGMENTS);
+    cluster.fill(15, { topic: "other", label: "other" });
+    cluster.run(6000);
+    const owners = () => cluster.files(2, "/data/t-0").filter((name) => name.startsWith(OWN_FILES.owner.name));
+    const [own] = owners();
+    if (when === "is stopped") cluster.kill(2);
+    new DiskDamage(cluster.disk(2), new SeededRandom(1)).swap("/data/t-0", "/data/other-0");
+    assert.notDeepEqual(owners(), [own]);
+    if (when === "is stopped") cluster.start(2);
+    cluster.until(() => owners().includes(own), 60_000, "t has its folder again");
+    assert.deepEqual(owners(), [own]);
+    assertNode2Serves(cluster);
+  });
+
+test("a start removes the metadata snapshots that were being written or deleted, and keeps the complete one", () => {
+  const properties = { "metadata.log.max.record.bytes.between.snapshots": "2000" };
+  const cluster = new StoryCluster({ nodes: 1, properties }).open();
+  const folder = "/data/__cluster_metadata-0";
+  const snapshots = () => cluster.files(1, folder).filter((name) => name.includes(".checkpoint"));
+  cluster.createTopic("wide", { partitions: 50, replicationFactor: 1 });
+  cluster.run(1000);
+  cluster.kill(1);
+  const latest = snapshots().at(-1) as string;
+  for (const suffix of [".part", ".deleted"])
+    cluster.disk(1).add(`${folder}/${latest}${suffix}`, cluster.disk(1).requireFile(`${folder}/${latest}`).copy());
+  cluster.restart(1);
+  assert.deepEqual(
+    snapshots().filter((name) => name.startsWith(latest)),
+    [latest],
+  );
+  assert.ok(cluster.node(1).image?.topics.byName.has("wide"));
 });
 
 test("a producer snapshot replaces a longer file of the same name completely", () => {
