@@ -1,6 +1,7 @@
 import type { Agent, AgentOptions } from "node:http";
 import { BlockList, isIP } from "node:net";
 import { loadLibrary } from "../libraries/load-library.js";
+import { setImmediate } from "../time/real-time.js";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -35,9 +36,28 @@ export function proxyFor(address: string, environment: Environment): HttpProxy |
     name: `the proxy ${url.host} of ${name}`,
     createAgent(options) {
       const { HttpProxyAgent, HttpsProxyAgent } = loadLibrary("proxy-agents");
-      return isSecure ? new HttpsProxyAgent(url, options) : new HttpProxyAgent(url, options);
+      return allowEarlyHandshake(isSecure ? new HttpsProxyAgent(url, options) : new HttpProxyAgent(url, options));
     },
   };
+}
+
+/**
+ * Node 26 drops a connection that has input before its request is sent, with "socket hang up", and exempts only sockets
+ * that are still connecting. A proxy's agent hands over a connected socket, on which the server may have answered the
+ * TLS handshake already. This exempts such a socket for its first request; the check still applies when it is reused.
+ */
+function allowEarlyHandshake(agent: Agent): Agent {
+  const createConnection = agent.createConnection.bind(agent);
+  agent.createConnection = (...args) => {
+    const socket = createConnection(...args);
+    const handle = (socket as { _handle?: { hasPendingRead?: () => boolean } | null })._handle;
+    if (handle?.hasPendingRead !== undefined) {
+      handle.hasPendingRead = () => false;
+      setImmediate(() => delete handle.hasPendingRead);
+    }
+    return socket;
+  };
+  return agent;
 }
 
 /** As in curl, the name in lower case takes precedence. */
