@@ -8,6 +8,7 @@ import {
   judgeMissingBrokers,
   judgeRefusal,
   judgeTime,
+  withoutUnseenLosses,
 } from "./claims.js";
 
 test("a moment's time is one at which it was taken", () => {
@@ -30,6 +31,20 @@ test("a time selects the last moment up to it, and a listed time its own moment"
   assert.match(judgeChoice(300, owed[0], ascending) ?? "", /of round 1 instead of .* of round 2/);
   assert.match(judgeChoice(300, { round: 0, takenAt: 150 }, ascending) ?? "", /instead of .* of round 2/);
   assert.match(judgeChoice(200, owed[2], owed) ?? "", /of round 4 instead of .* of round 2/);
+});
+
+test("a lost moment is still owed if a later round has a higher number", () => {
+  const owed = (announced: number[], present: number[]) =>
+    withoutUnseenLosses(
+      announced.map((round, takenAt) => ({ round, takenAt })),
+      (round) => present.includes(round),
+    ).map(({ round }) => round);
+  assert.deepEqual(owed([9, 10, 11], [9, 11]), [9, 10, 11]);
+  assert.deepEqual(owed([9, 10, 11], [9]), [9]);
+  // Another writer has taken the number 10 again.
+  assert.deepEqual(owed([9, 11, 10], [9, 10]), [9, 10]);
+  assert.deepEqual(owed([9, 11, 10], [9, 10, 11]), [9, 11, 10]);
+  assert.deepEqual(owed([9, 11, 10, 12], [9, 10, 12]), [9, 11, 10, 12]);
 });
 
 test("a command may fail only with the name of an object that is really lost", () => {

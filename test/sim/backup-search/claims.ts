@@ -17,6 +17,16 @@ export function judgeTime(takenAt: number, { fromMs, toMs }: Window): string | n
   return `its time is ${momentText(takenAt)}, but it was taken between ${momentText(fromMs)} and ${momentText(toMs)}`;
 }
 
+/**
+ * Returns the announced moments that a place has, or whose loss it can notice. Only a later round with a higher number
+ * shows a loss: a writer that finds the newest rounds gone takes their numbers again.
+ */
+export function withoutUnseenLosses<T extends Named>(announced: readonly T[], has: (round: number) => boolean): T[] {
+  return announced.filter(({ round }, at) =>
+    announced.some((other, otherAt) => otherAt >= at && other.round >= round && has(other.round)),
+  );
+}
+
 /** Judges what a time has selected. `owed` are the complete moments that the place must still have, oldest first. */
 export function judgeChoice(at: number, chosen: Named, owed: readonly Named[]): string | null {
   const text = `it selects the moment ${momentText(chosen.takenAt)}`;

@@ -5,7 +5,7 @@ import { momentText, type Round, roundName } from "../../../src/backup/rounds/ro
 import { Timeline } from "../../../src/backup/rounds/timeline.js";
 import { verifyTimeline } from "../../../src/backup/rounds/verification.js";
 import { Failure } from "../../../src/runtime/failure.js";
-import { judgeChoice, judgeRefusal, judgeTime, type Named, SLACK_MS } from "./claims.js";
+import { judgeChoice, judgeRefusal, judgeTime, type Named, SLACK_MS, withoutUnseenLosses } from "./claims.js";
 import { contentsOfBackup } from "./contents.js";
 import { type Contents, judgeContents, type Window } from "./judge.js";
 import type { Origin, Place } from "./place.js";
@@ -52,11 +52,9 @@ export class Inspector {
   owed(): Announced[] {
     const { contents, origins } = this.place;
     const own = this.announced.filter(({ round, origin }) => origins.get(roundName(round)) === origin);
-    // Nothing can show that the newest rounds are lost.
-    const newest = own.findLastIndex(({ round }) => contents.objects.has(roundName(round)));
-    return own
-      .slice(0, newest + 1)
-      .filter(({ base, window }) => !this.removed.has(base) && window.fromMs >= this.world.trueMs - this.keepMs);
+    return withoutUnseenLosses(own, (round) => contents.objects.has(roundName(round))).filter(
+      ({ base, window }) => !this.removed.has(base) && window.fromMs >= this.world.trueMs - this.keepMs,
+    );
   }
 
   async onAnnounced({ number: round, takenAt, flaw, chain: { base } }: Round): Promise<void> {
