@@ -6,7 +6,7 @@ import { inParallel } from "./parallel.js";
 import { manifestName, objectName, ownerOfManifests, Repository, stampOf } from "./repository.js";
 import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.js";
 import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.js";
-import { baseOfChain, chainName } from "./rounds/round.js";
+import { baseOfChain, type Chain, chainName } from "./rounds/round.js";
 import { Timeline } from "./rounds/timeline.js";
 import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, RETIRED, STAMP } from "./store.js";
 
@@ -159,7 +159,11 @@ export class RepositoryWriter {
     );
     for (const [name, size] of await unusedRounds(timeline, chains)) unused.set(name, size);
     await this.removeObjects([...unused.keys()]);
-    await this.removeObjects([...chains.map(({ base }) => chainName(base)), ...expired]);
+    // Without its summary, the rounds of a chain that outlasted a later base would count as that base's lost rounds.
+    const hasOutlasted = (chain: Chain): boolean =>
+      timeline.chains.some(({ base, last }) => base > chain.base && last < chain.last && remaining.includes(base));
+    const summaries = chains.filter((chain) => !hasOutlasted(chain)).map(({ base }) => chainName(base));
+    await this.removeObjects([...summaries, ...expired]);
     const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
     if (this.unnamedBefore !== null || !isRecorded) {
       await this.requireLatest();

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { objectsOf } from "../../src/admin/backup/manifest.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { manifestName, objectName } from "../../src/backup/repository.js";
+import { removeBackup } from "../../src/backup/repository-writer.js";
 import { presentMoments } from "../../src/backup/rounds/presence.js";
 import {
   chainName,
@@ -233,6 +234,24 @@ test("a writer notices that another has taken the number of its lost round, and 
   store.objects.delete(chainName(1));
   await assert.rejects(chosen(written[1].takenAt), /0001 is from another backup/);
   assert.equal(await rounds.restored(), "a=1 b=2");
+});
+
+test("the removed rounds of a writer that outlasted a later base do not count as lost", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, scene } = rounds;
+  const { stop } = await rounds.run({ intervalMs: 30_000 });
+  await scene.simulated.pass(1000);
+  for (const name of [roundName(1), chainName(1)]) store.objects.delete(name);
+  const { chain } = await rounds.base(() => rounds.write("a=1"));
+  store.objects.set(chainName(2), seal(chain));
+  await rounds.write("b=2");
+  await scene.simulated.pass(230_000);
+  await stop();
+  const { repository } = (await rounds.timeline()).rounds;
+  await removeBackup(repository, 1);
+  assert.deepEqual([await verify(rounds), store.objects.has(roundName(2))], [[], false]);
+  await removeBackup(repository, 2);
+  assert.deepEqual([await verify(rounds), store.objects.has(chainName(1))], [[], false]);
 });
 
 test("--at refuses a later round that has taken the number of the listed one", async () => {
