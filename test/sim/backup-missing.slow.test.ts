@@ -262,6 +262,16 @@ test("--at refuses a later round that has taken the number of the listed one", a
   await assert.rejects(rounds.restored({ at: first.takenAt }), { message: `${roundName(1)} is from another backup.` });
 });
 
+test("--at does not go back to an earlier moment because a later round has taken a number in between", async () => {
+  const rounds = await RoundsScene.start();
+  await rounds.base();
+  const written: Round[] = [];
+  for (const records of ["a=1", "b=2", "c=3"]) written.push(await rounds.write(records).then(() => rounds.round()));
+  const [second, { takenAt: at }] = written;
+  rounds.store.objects.set(roundName(2), seal({ ...second, pieces: [], takenAt: at + 5000 }));
+  await assert.rejects(rounds.restored({ at }), { message: `${roundName(2)} is from another backup.` });
+});
+
 test("a restarted writer notices that an earlier round of its chain was replaced", async () => {
   const rounds = await RoundsScene.start();
   const first = await rounds.base();

@@ -164,8 +164,17 @@ export class Timeline {
       else if (probe.kind === "round" && probe.takenAt <= timeMs) found = probe;
       else [above, damage] = [middle, null];
     }
-    if (damage !== null && found.takenAt < timeMs) throw damage;
+    if (found.takenAt === timeMs) return found;
+    if (damage !== null) throw damage;
+    if (found.number + 1 < span.last) await this.requireContinued(found.number + 1);
     return found;
+  }
+
+  /** Throws a `Damage` if the next round continues another of this number, which may have been the better moment. */
+  private async requireContinued(number: number): Promise<void> {
+    const [own, next] = [await this.rounds.find(number), await this.rounds.find(number + 1)];
+    if (own instanceof Damage || next instanceof Damage || next.kind !== "round") return;
+    if (next.previous !== own.hash) throw new Damage(roundName(number), "foreign");
   }
 
   /** Returns a round that a summary names. After its loss, another writer may have taken its number. */
