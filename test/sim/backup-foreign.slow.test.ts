@@ -287,32 +287,50 @@ for (const kind of ["base", "round"]) {
   });
 }
 
+const THREE_DAYS_MS = 3 * 86_400_000;
+
+/** Backs up another Kafka for a time, and keeps its moments for 150 s. `meanwhile` is called halfway. */
+async function runFor(rounds: RoundsScene, ms: number, meanwhile?: () => void): Promise<void> {
+  const { admin, scene, store } = rounds;
+  const service = new Service(admin.runtime, () => undefined);
+  const times = { intervalMs: 5000, baseIntervalMs: 20_000, keepMs: 150_000 };
+  const options = { admin, baseAdmin: admin, source: new KafkaSource(admin, [1]), store, service, ...times };
+  const { running } = await rounds.do(async () => ({ running: runBackup(options) }));
+  await scene.simulated.pass(ms / 2);
+  meanwhile?.();
+  await scene.simulated.pass(ms / 2);
+  service.stop();
+  await rounds.do(() => running);
+}
+
 for (const when of ["before", "during"]) {
   test(`a clock that is set forward ${when} a run of another Kafka lets no moment expire early`, async (context) => {
     const rounds = await RoundsScene.start();
-    const { admin, scene, store } = rounds;
+    const { admin, scene } = rounds;
     const { runtime } = admin;
-    const run = async (ms: number, meanwhile?: () => void): Promise<void> => {
-      const service = new Service(runtime, () => undefined);
-      const times = { intervalMs: 5000, baseIntervalMs: 20_000, keepMs: 150_000 };
-      const options = { admin, baseAdmin: admin, source: new KafkaSource(admin, [1]), store, service, ...times };
-      const { running } = await rounds.do(async () => ({ running: runBackup(options) }));
-      await scene.simulated.pass(ms / 2);
-      meanwhile?.();
-      await scene.simulated.pass(ms / 2);
-      service.stop();
-      await rounds.do(() => running);
-    };
     const wallMs = runtime.wallMs.bind(runtime);
-    const setForward = (): void => void context.mock.method(runtime, "wallMs", () => wallMs() + 3 * 86_400_000);
-    await run(50_000);
+    const setForward = (): void => void context.mock.method(runtime, "wallMs", () => wallMs() + THREE_DAYS_MS);
+    await runFor(rounds, 50_000);
     if (when === "before") setForward();
-    await run(70_000, when === "during" ? setForward : undefined);
+    await runFor(rounds, 70_000, when === "during" ? setForward : undefined);
     assert.equal((await scene.intact())[0], 1);
-    await run(120_000);
+    await runFor(rounds, 120_000);
     assert.notEqual((await scene.intact())[0], 1);
   });
 }
+
+test("a base of another Kafka expires on time, although the clock that dated it was ahead", async (context) => {
+  const rounds = await RoundsScene.start();
+  const { runtime } = rounds.admin;
+  const wallMs = runtime.wallMs.bind(runtime);
+  const { mock } = context.mock.method(runtime, "wallMs", () => wallMs() + THREE_DAYS_MS);
+  await runFor(rounds, 50_000);
+  mock.restore();
+  await runFor(rounds, 70_000);
+  assert.equal((await rounds.scene.intact())[0], 1);
+  await runFor(rounds, 120_000);
+  assert.notEqual((await rounds.scene.intact())[0], 1);
+});
 
 test("a round notices that another Kafka has replaced records, although their end and leader epoch are the same", async (context) => {
   const rounds = await RoundsScene.start(

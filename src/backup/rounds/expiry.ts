@@ -23,8 +23,10 @@ export function expiryScope(timeline: Timeline, { keepMs, nowMs, witnessedMs }: 
   const anchor = isIntact ? (covering?.base ?? 0) : 0;
   const chains = new Map(live.map((chain) => [chain.base, chain]));
   const isOld = (id: number): boolean => (chains.get(id)?.spans ?? []).every(({ to }) => to <= horizonMs);
+  // If one clock has dated a base, that date proves nothing. The base is older than its moments, and than the anchor.
+  const isDue = (takenAt: number): boolean => witnessedMs !== undefined || takenAt <= horizonMs;
   return {
-    mayGo: ({ id, isBase, takenAt }) => isBase === true && id < anchor && takenAt <= horizonMs && isOld(id),
+    mayGo: ({ id, isBase, takenAt }) => isBase === true && id < anchor && isDue(takenAt) && isOld(id),
     mayReplace: ({ id }) => id === anchor,
     held(id): Kept | null {
       const hold = chains.get(id)?.hold ?? null;
