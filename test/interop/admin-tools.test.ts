@@ -3,9 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { RESOURCE_TYPES } from "../../src/admin/configs.js";
 import { fetchRates } from "../../src/admin/reassignments/throttles.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { read } from "../house/source.js";
 import { engine, leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { KafkaTools, kafkaTool } from "../support/java.js";
@@ -147,6 +149,17 @@ test("a protected topic rejects the deletions and shorter retentions of Kafka's 
   const ofBrokers = ["--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "log.retention.ms=60"];
   const controller = ["--bootstrap-controller", `127.0.0.1:${cluster.brokers[0].plan.controllerPort}`];
   await run("org.apache.kafka.tools.ConfigCommand", [...ofTopic, "--add-config", "holdfast.protected=true"]);
+  // A strict broker learns of the protection a moment later.
+  for (const broker of cluster.brokers)
+    await until("each broker knows the protection", 30_000, async () => {
+      const request = {
+        resources: [{ resourceType: RESOURCE_TYPES.topic, resourceName: topic, configurationKeys: null }],
+      };
+      const { results } = await withAdmin(cluster, async (admin) =>
+        (await admin.broker(broker.plan.id)).call(Apis.DescribeConfigs, request),
+      );
+      return results[0].configs.some(({ name, value }) => name === "holdfast.protected" && value === "true");
+    });
   for (const [tool, ...args] of [
     [`${TOOLS}.TopicCommand`, ...brokers, "--delete", "--topic", topic],
     ["org.apache.kafka.tools.ConfigCommand", ...brokers, ...ofTopic, "--add-config", "retention.ms=60"],

@@ -309,10 +309,10 @@ class Side {
     });
   }
 
-  untilAclExists(filter: ReturnType<typeof filterOf>): Promise<void> {
-    return until("the broker knows the entry", 30_000, async () => {
+  untilAcl(state: "exists" | "is gone", filter: ReturnType<typeof filterOf>): Promise<void> {
+    return until(`the entry ${state} on the broker`, 30_000, async () => {
       const { resources } = (await this.admin.call(Apis.DescribeAcls, 3, filter)) as { resources: unknown[] };
-      return resources.length > 0;
+      return (resources.length > 0 ? "exists" : "is gone") === state;
     });
   }
 
@@ -423,9 +423,14 @@ test("responses to unusual or invalid ACLs and filters match Apache Kafka's", as
   ];
   const differences: string[] = [];
   const lastCreated = filterOf({ principal: "User:temporary", resourceType: cluster, resourceName: "kafka-cluster" });
+  const validOnly = filterOf({ ...valid, patternType: valid.resourcePatternType });
   for (const request of requests) {
-    // Apache Kafka responds before its broker has applied an entry.
-    if (request === requests[changes.length]) for (const side of sides) await side.untilAclExists(lastCreated);
+    // Apache Kafka and a strict broker respond before they have applied a change.
+    for (const side of sides) {
+      if (request === requests[changes.length]) await side.untilAcl("exists", lastCreated);
+      if (request === requests[changes.length + 1]) await side.untilAcl("exists", validOnly);
+      if (request === requests.at(-1)) await side.untilAcl("is gone", filter);
+    }
     const responses = await Promise.all(
       sides.map(async (side) => {
         const client = await HostClient.open(side.port, ADMIN_HOST);

@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Admin } from "../../../src/admin/admin.js";
 import { recordPorts } from "../../../src/admin/client/record-ports.js";
-import { alterConfigs } from "../../../src/admin/configs.js";
+import { alterConfigs, describeConfigs } from "../../../src/admin/configs.js";
 import { deleteRecords } from "../../../src/admin/records/delete-records.js";
 import { deleteTopicAndWait } from "../../../src/admin/topics/topics.js";
 import { listUndoable, restoreKept, type UndoEntry } from "../../../src/admin/undo.js";
@@ -165,9 +165,14 @@ export class ShapedBroker {
     return join(this.cli.scratch, "data", "broker-1", `${topic}-0`);
   }
 
-  private alter({ name }: Shape, configs: Record<string, string>): Promise<void> {
+  private async alter({ name }: Shape, configs: Record<string, string>): Promise<void> {
     const changes = Object.entries(configs).map(([config, value]) => ({ name: config, value }));
-    return alterConfigs(this.admin, { type: "topic", name }, changes);
+    await alterConfigs(this.admin, { type: "topic", name }, changes);
+    // Apache Kafka and a strict broker respond before they have applied a change.
+    await until(`${name} has its new configs`, LIMIT_MS, async () => {
+      const found = await describeConfigs(this.admin, { type: "topic", name });
+      return changes.every((change) => found.some((each) => each.name === change.name && each.value === change.value));
+    });
   }
 
   private expire(shape: Shape, history: History): Promise<void> {
