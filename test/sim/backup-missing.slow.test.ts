@@ -290,6 +290,25 @@ test("a restarted writer notices that an earlier round of its chain was replaced
   assert.equal(await rounds.restored(), "a=1 b=2");
 });
 
+test("a writer that cannot continue a replaced round reports no later moment while it makes a base", async () => {
+  const rounds = await RoundsScene.start();
+  const { admin, scene, store } = rounds;
+  const first = await rounds.base();
+  await scene.simulated.pass(30_000);
+  const second = await scene.create("other").then(() => rounds.round());
+  await rounds.write("a=1").then(() => rounds.round());
+  store.objects.set(roundName(2), seal({ ...second, pieces: [], metadata: { ...first.metadata, round: 2 } }));
+  let reportedMs: number | undefined;
+  store.beforePut = async (name) => {
+    if (name.startsWith("objects/"))
+      reportedMs ??= admin.runtime.wallMs() - ((await clusterStatus(admin)).backupAgeMs ?? Number.NaN);
+  };
+  const { said, stop } = await rounds.run();
+  await stop();
+  assert.match(said[0], /0002 is from another backup. The rounds continue after a new base/);
+  assert.ok(Math.abs((reportedMs ?? 0) - first.takenAt) < 1000, `${reportedMs} instead of ${first.takenAt}`);
+});
+
 test("the missing metadata of a base is named and replaced, and takes no moment with it", async () => {
   const rounds = await RoundsScene.start();
   const { said, written, stop } = await rounds.run();

@@ -66,6 +66,8 @@ export class RoundWriter {
   hasDiverged = false;
   /** The highest round that is known to lack an object, so that no new chain may build on it; 0 if there is none. */
   lostRound = 0;
+  /** What kept the writer from continuing after the newest round. */
+  readonly obstacles: Damage[] = [];
   readonly rounds: RoundStore;
   readonly known: KnownRounds = new Map();
   private readonly context: WriterContext;
@@ -100,6 +102,7 @@ export class RoundWriter {
       writer.state = { base, image, chain: round.chain, logs: round.logs };
     } catch (error) {
       if (!(error instanceof Damage)) throw error;
+      writer.obstacles.push(error);
       context.warn(`${error.message} The rounds continue after a new base.`);
     }
     return writer;

@@ -122,7 +122,7 @@ class Run {
   private async makeFirstBase(): Promise<void> {
     const { service } = this.options;
     const hasLostRounds = this.writer.base === null && this.writer.next > 1;
-    if (hasLostRounds) await this.start("report", () => this.audit.reportWhatIsLeft());
+    if (hasLostRounds) await this.start("report", () => this.audit.reportWhatIsLeft(this.writer.obstacles));
     while (this.writer.base === null) {
       await service.pause(this.baseDueMs - service.monotonicMs());
       if (service.isStopping) throw new Failure("The backup was stopped before its base was complete.");
