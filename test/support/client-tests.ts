@@ -7,9 +7,9 @@ import { waitOnEveryBroker } from "../../src/admin/every-broker.js";
 import { listGroups } from "../../src/admin/groups/groups.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
-import { leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync, withAdmin } from "./cluster.js";
+import { engine, leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync, withAdmin } from "./cluster.js";
 import type { ExchangeClient } from "./exchange-client.js";
-import { assertExactlyOnceInOrder } from "./history.js";
+import { type Acknowledged, assertExactlyOnceInOrder, type Read, withImplicitOffsets } from "./history.js";
 import { brokersToKill } from "./rolling-kills.js";
 import { sample, sampleSize, unlessAllVariants } from "./variants.js";
 
@@ -79,7 +79,7 @@ export function testClients(
     const reader = start(client, reading, topic, PARTITIONS, count);
     await reader.ended;
     assert.deepEqual(reader.complaints, []);
-    assertExactlyOnceInOrder(producer.acknowledged, reader.read, count, PARTITIONS);
+    assertExactlyOnceInOrder(acknowledgedTo(producer, reader.read), reader.read, count, PARTITIONS);
   }
 
   for (const client of clients) {
@@ -159,7 +159,9 @@ export function testClients(
       if (client.commitsInTime) assert.equal(sequences(first, second).length, 3000, "every record is read once");
       for (const member of [first, second]) {
         assert.deepEqual(member.complaints, []);
-        const offsets = new Map(producer.acknowledged.map(({ sequence, offset }) => [sequence, offset]));
+        const offsets = new Map(
+          acknowledgedTo(producer, member.read).map(({ sequence, offset }) => [sequence, offset]),
+        );
         for (const { sequence, offset } of member.read) assert.equal(offset, offsets.get(sequence));
       }
       assert.deepEqual(await committed(group, topic), new Array(GROUP_PARTITIONS).fill(3000 / GROUP_PARTITIONS));
@@ -250,4 +252,9 @@ async function untilShared(...members: ExchangeClient[]): Promise<void> {
     const all = members.flatMap(({ assigned }) => assigned ?? []).sort((a, b) => a - b);
     return members.every(({ assigned }) => (assigned?.length ?? 0) >= least) && all.join() === "0,1,2,3,4,5";
   });
+}
+
+/** So far, only Apache Kafka has made librdkafka acknowledge records without an offset. */
+function acknowledgedTo({ acknowledged }: ExchangeClient, read: readonly Read[]): readonly Acknowledged[] {
+  return engine === "kafka" ? withImplicitOffsets(acknowledged, read) : acknowledged;
 }

@@ -32,6 +32,17 @@ export function assertExactlyOnceInOrder(
 }
 
 /**
+ * Gives each acknowledgement without an offset the one at which its record was read. librdkafka reports none for a
+ * batch whose request failed, if the success of the next one shows that it was written.
+ */
+export function withImplicitOffsets(acknowledged: readonly Acknowledged[], read: readonly Read[]): Acknowledged[] {
+  const offsets = new Map(read.map(({ sequence, offset }) => [sequence, offset]));
+  return acknowledged.map((each) =>
+    Number.isNaN(each.offset) ? { ...each, offset: offsets.get(each.sequence) ?? each.offset } : each,
+  );
+}
+
+/**
  * Asserts the same as `assertExactlyOnceInOrder`, but for clients that do not report acknowledged
  * offsets.
  */

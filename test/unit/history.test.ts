@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertExactlyOnceInOrder, type Read } from "../support/history.js";
+import { assertExactlyOnceInOrder, type Read, withImplicitOffsets } from "../support/history.js";
 
 // Tests the history checker that the tests with real processes use.
 
@@ -53,4 +53,14 @@ test("a record without an acknowledgement is detected", () => {
     () => assertExactlyOnceInOrder(complete.slice(1), complete, complete.length, PARTITIONS),
     /every record was acknowledged/,
   );
+});
+
+test("an acknowledgement without an offset excuses no loss, duplicate or other wrong offset", () => {
+  const acknowledged = complete.with(5, { ...complete[5], offset: Number.NaN });
+  const judge = (read: readonly Read[]) => () =>
+    assertExactlyOnceInOrder(withImplicitOffsets(acknowledged, read), read, complete.length, PARTITIONS);
+  assert.doesNotThrow(judge(complete));
+  assert.throws(judge(complete.slice(0, 5)), /lost: 5/);
+  assert.throws(judge([...complete, { ...complete[5], offset: 3 }]), /5 was read twice/);
+  assert.throws(judge(complete.with(4, { ...complete[4], offset: 3 })), /record 4 is at the offset/);
 });
