@@ -8,6 +8,7 @@ import {
   judgeMissingBrokers,
   judgeRefusal,
   judgeTime,
+  rivalsWithoutTrueTimes,
   withoutUnseenLosses,
 } from "./claims.js";
 
@@ -31,6 +32,17 @@ test("a time selects the last moment up to it, and a listed time its own moment"
   assert.match(judgeChoice(300, owed[0], ascending) ?? "", /of round 1 instead of .* of round 2/);
   assert.match(judgeChoice(300, { round: 0, takenAt: 150 }, ascending) ?? "", /instead of .* of round 2/);
   assert.match(judgeChoice(200, owed[2], owed) ?? "", /of round 4 instead of .* of round 2/);
+});
+
+test("with wrong times, the newest moment may be a base only if no owed round was sent after it", () => {
+  const moment = (round: number, takenAt: number, toMs: number) => ({ round, takenAt, window: { fromMs: 0, toMs } });
+  const owed = [moment(1, 100, 100), moment(2, 9000, 200)];
+  const judge = (chosen: (typeof owed)[0], at?: number) =>
+    judgeChoice(at ?? Number.POSITIVE_INFINITY, chosen, rivalsWithoutTrueTimes(at, chosen, owed));
+  assert.equal(judge(moment(0, 250, 250)), null);
+  assert.match(judge(moment(0, 150, 150)) ?? "", /of round 0 instead of .* of round 2/);
+  assert.match(judge(moment(1, 100, 300)) ?? "", /of round 1 instead of .* of round 2/);
+  assert.match(judge(moment(0, 250, 250), 9000) ?? "", /of round 0 instead of .* of round 2/);
 });
 
 test("a lost moment is still owed if a later round has a higher number", () => {

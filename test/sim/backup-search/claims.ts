@@ -27,6 +27,19 @@ export function withoutUnseenLosses<T extends Named>(announced: readonly T[], ha
   );
 }
 
+/**
+ * Returns the owed moments that a choice is compared with if their times may be wrong. Such times have no order, so each
+ * can only select its own moment, and a base stands for the rounds that were sent before its manifest.
+ */
+export function rivalsWithoutTrueTimes<T extends Named & { readonly window: Window }>(
+  at: number | undefined,
+  chosen: Pick<T, "round" | "window">,
+  owed: readonly T[],
+): T[] {
+  if (at !== undefined) return owed.filter(({ takenAt }) => takenAt === at);
+  return owed.filter(({ window }) => chosen.round > 0 || window.toMs > chosen.window.toMs);
+}
+
 /** Judges what a time has selected. `owed` are the complete moments that the place must still have, oldest first. */
 export function judgeChoice(at: number, chosen: Named, owed: readonly Named[]): string | null {
   const text = `it selects the moment ${momentText(chosen.takenAt)}`;

@@ -5,7 +5,15 @@ import { momentText, type Round, roundName } from "../../../src/backup/rounds/ro
 import { Timeline } from "../../../src/backup/rounds/timeline.js";
 import { verifyTimeline } from "../../../src/backup/rounds/verification.js";
 import { Failure } from "../../../src/runtime/failure.js";
-import { judgeChoice, judgeRefusal, judgeTime, type Named, SLACK_MS, withoutUnseenLosses } from "./claims.js";
+import {
+  judgeChoice,
+  judgeRefusal,
+  judgeTime,
+  type Named,
+  rivalsWithoutTrueTimes,
+  SLACK_MS,
+  withoutUnseenLosses,
+} from "./claims.js";
 import { contentsOfBackup } from "./contents.js";
 import { type Contents, judgeContents, type Window } from "./judge.js";
 import type { Origin, Place } from "./place.js";
@@ -111,11 +119,11 @@ export class Inspector {
     flaw: string | null,
     owed = this.owed(),
   ): void {
-    // Wrong times have no order, so each can only select its own moment.
-    const known = this.hasTrueTimes || at === undefined ? owed : owed.filter(({ takenAt }) => takenAt === at);
+    const window = this.windowOf(moment);
+    const known = this.hasTrueTimes ? owed : rivalsWithoutTrueTimes(at, { round: moment.round, window }, owed);
     enforce(subject, judgeChoice(at ?? Number.POSITIVE_INFINITY, moment, known));
     const what = `${subject} (${moment.round > 0 ? `round ${moment.round}` : `backup ${moment.id}`})`;
-    enforce(what, judgeContents(this.told.facts, contents, this.windowOf(moment), flaw === null));
+    enforce(what, judgeContents(this.told.facts, contents, window, flaw === null));
   }
 
   requireName(subject: string, { message }: Failure): void {
