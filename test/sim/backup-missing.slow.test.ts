@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { objectsOf } from "../../src/admin/backup/manifest.js";
 import { clusterStatus } from "../../src/admin/status.js";
+import { createBackup } from "../../src/backup/create.js";
 import { manifestName, objectName } from "../../src/backup/repository.js";
 import { removeBackup } from "../../src/backup/repository-writer.js";
 import { presentMoments } from "../../src/backup/rounds/presence.js";
@@ -201,6 +202,19 @@ test("a summary that a delayed writer has replaced with an earlier one hides no 
   const { takenAt: at } = await rounds.write("a=1").then(() => rounds.round());
   await rounds.base(() => rounds.write("b=2"));
   rounds.store.objects.set(chainName(1), seal(first.chain));
+  assert.equal(await rounds.restored({ at }), "a=1");
+});
+
+test("a delayed writer hides no moment when it adopts a base of its own", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, source } = rounds;
+  await rounds.base();
+  const delayed = await rounds.resume();
+  const created = await rounds.do((admin) => createBackup(admin, store, { source, isBase: true }));
+  await rounds.resume();
+  const { takenAt: at } = await rounds.write("a=1").then(() => rounds.round());
+  await rounds.base(() => rounds.write("b=2"));
+  await rounds.do(() => delayed.adopt({ ...created, fromRound: delayed.next }));
   assert.equal(await rounds.restored({ at }), "a=1");
 });
 

@@ -65,10 +65,12 @@ export class Timeline {
     const unsummarized = [...ids, ...retired].filter((id) => !names.includes(chainName(id)));
     for (let at = chains.length - 1; at >= 0; at--) {
       const unknown = unsummarized.filter((id) => !chains.some(({ base }) => base === id));
-      const before = await Timeline.chainBetween(rounds, chains[at - 1], chains[at], unknown);
+      const before = await Timeline.chainBetween(rounds, chains, at, unknown);
       if (before === null) continue;
-      if (before.base === chains[at - 1]?.base) chains[at - 1] = before;
-      else chains.splice(at++, 0, before);
+      const outdated = chains.findIndex(({ base }) => base === before.base);
+      chains.splice(at, 0, before);
+      if (outdated >= 0) chains.splice(outdated, 1);
+      else at++;
     }
     const whole = chains.map((chain, at) => Timeline.withLostRounds(chain, chains.at(at + 1), ids));
     const recovered = whole.filter(({ base }) => unsummarized.includes(base));
@@ -76,17 +78,18 @@ export class Timeline {
   }
 
   /**
-   * Returns the chain that ends just before `next`, if `previous` ends earlier; otherwise null. It is one of the
-   * `candidates`, or the whole of `previous`, whose summary a delayed writer has replaced.
+   * Returns the chain that ends just before `chains[at]`, if those before it end earlier; otherwise null. It is one of
+   * the `candidates`, or the whole of an earlier chain, whose summary a delayed writer has replaced.
    */
   static async chainBetween(
     rounds: RoundStore,
-    previous: Chain | undefined,
-    next: Chain,
+    chains: readonly Chain[],
+    at: number,
     candidates: readonly number[],
   ): Promise<Chain | null> {
-    const bases = candidates.concat(previous?.base ?? []);
-    const [above, last] = [previous?.last ?? 0, firstOwnRound(next) - 1];
+    const [above, last] = [chains[at - 1]?.last ?? 0, firstOwnRound(chains[at]) - 1];
+    if (last <= above) return null;
+    const bases = candidates.concat(chains.slice(0, at).map(({ base }) => base));
     // The last rounds may be missing too.
     for (let number = last; bases.length > 0 && number > Math.max(above, last - MAX_SKIPPED_ROUNDS); number--) {
       const found = await rounds.find(number);
