@@ -1,5 +1,5 @@
 // What must happen once all faults have healed.
-import { judgeErasure } from "./claims.js";
+import { hasRecordValue, judgeErasure } from "./claims.js";
 import type { Size } from "./clients.js";
 import { readLog } from "./contents.js";
 import type { Sites } from "./sites.js";
@@ -59,7 +59,7 @@ export async function requireErasure(sites: Sites, operator: Program): Promise<v
   await awaitBases();
   if (writer.program?.notes.some((text) => /\bkept\b|nothing is removed/.test(text))) return;
   for (const [name, bytes] of place.contents.objects) {
-    const value = [...erased].find((each) => Buffer.from(bytes.buffer).includes(each));
+    const value = [...erased].find((each) => hasRecordValue(bytes, each));
     if (value !== undefined)
       throw new Violation(`${name} still has the erased value ${value}, and \`run\` has not said why.`);
   }

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { buildBatch } from "../../../src/core/protocol/records/builder.js";
+import { SIM_CODECS } from "../../../src/sim/ports.js";
 import {
+  hasRecordValue,
   judgeAge,
   judgeChoice,
   judgeClusterIds,
@@ -81,6 +84,15 @@ test("an erased value is rejected, even in an aborted transaction", () => {
   const contents = { logs: [{ topic: "users", topicId: "A", partition: 0, records }], positions: [] };
   assert.equal(judgeErasure(contents, new Set(["other"])), null);
   assert.match(judgeErasure(contents, new Set(["address"])) ?? "", /alice=address/);
+});
+
+test("an object has an erased value if a record in it does, and not if compressed bytes spell it", () => {
+  const batchOf = (value: string) =>
+    buildBatch({ timestamp: 0 }, [{ key: Buffer.from("alice"), value: Buffer.from(value) }], SIM_CODECS);
+  for (const value of ["<5>", "<1234>"])
+    for (const length of [0, 100_000]) assert.ok(hasRecordValue(batchOf(value.padEnd(length)), value));
+  assert.ok(!hasRecordValue(batchOf("<15>"), "<5>"));
+  assert.ok(!hasRecordValue(Buffer.from("[\xabQ\xb2m<5>\xeel\xbd", "latin1"), "<5>"));
 });
 
 test("promoted nodes have one cluster id, and a broker without a standby is named", () => {

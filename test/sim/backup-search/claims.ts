@@ -78,6 +78,15 @@ export function judgeErasure({ logs }: Contents, erased: ReadonlySet<string | nu
     : `it has ${found.key}=${found.value}, which the cluster had erased before its base`;
 }
 
+/**
+ * Returns whether an object has a record with this value. A value is so short that compressed bytes may contain it by
+ * chance, so it must stand between its length and an empty list of headers, or before the padding of a large value.
+ */
+export function hasRecordValue(object: Uint8Array, value: string): boolean {
+  const bytes = Buffer.from(object.buffer, object.byteOffset, object.length);
+  return bytes.includes(`${String.fromCharCode(2 * value.length)}${value}\0`) || bytes.includes(`${value}    `);
+}
+
 /** Judges the cluster ids that the promoted nodes have, by node. */
 export function judgeClusterIds(ids: ReadonlyMap<number, string>): string | null {
   if (new Set(ids.values()).size <= 1) return null;
