@@ -44,6 +44,8 @@ export class Inspector {
   private readonly world: World;
   private readonly told: Told;
   private readonly announced: Announced[] = [];
+  /** The windows of all announced rounds, by number and time. A standby may keep one that a late write has replaced. */
+  private readonly windows = new Map<string, Window>();
 
   constructor(world: World, told: Told, place: Place, keepMs: number) {
     this.world = world;
@@ -67,6 +69,7 @@ export class Inspector {
 
   async onAnnounced({ number: round, takenAt, flaw, chain: { base } }: Round): Promise<void> {
     const window = this.windowOf({ round, takenAt });
+    this.windows.set(`${round} ${takenAt}`, window);
     this.bases.add(base);
     if (flaw === null)
       this.announced.push({ round, takenAt, base, window, origin: this.place.origins.get(roundName(round)) });
@@ -131,6 +134,8 @@ export class Inspector {
   }
 
   private windowOf({ round, takenAt, id = 0 }: Named & { id?: number }): Window {
+    const announced = this.windows.get(`${round} ${takenAt}`);
+    if (announced !== undefined) return announced;
     const name = round > 0 ? roundName(round) : manifestName(id);
     const { startedMs, announcedMs, sentMs: toMs } = this.place.origins.get(name) as Origin;
     const window = { fromMs: round > 0 ? announcedMs : startedMs, toMs };
