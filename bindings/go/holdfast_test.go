@@ -22,8 +22,7 @@ func equal(t *testing.T, got, want any) {
 }
 
 func codeOf(err error) string {
-	var failure *Error
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*Error](err); ok {
 		return failure.Code
 	}
 	return ""
