@@ -62,7 +62,7 @@ def test_report():
     raise Failure()
 `,
     );
-    const output = await project.run("pip install --quiet pytest-timeout==2.4.0; ! pytest late");
+    const output = await project.run("pip install --quiet pytest-timeout==2.5.0; ! pytest late");
     // An alarm while pytest formats a failure would abort the whole run.
     assert.match(output, /^E .*The alarm is in 0.0 s/m);
     assert.match(output, /the test was about to time out.*Broker 1 was killed/s);

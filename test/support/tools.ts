@@ -81,8 +81,13 @@ export async function condaPackage(name: string, version: string): Promise<strin
 }
 
 export function pythonPath(folder: string): Record<string, string> {
-  const { PYTHONPATH: inherited } = process.env;
-  return { PYTHONPATH: inherited ? `${folder}${delimiter}${inherited}` : folder, PYTHONDONTWRITEBYTECODE: "1" };
+  const { PYTHONPATH: inherited, PYENV_VERSION: chosen } = process.env;
+  return {
+    PYTHONPATH: inherited ? `${folder}${delimiter}${inherited}` : folder,
+    PYTHONDONTWRITEBYTECODE: "1",
+    // Outside the repository, pyenv would choose another Python than the one that has installed the packages.
+    PYENV_VERSION: chosen ?? readFileSync(join(repositoryRoot(), ".python-version"), "utf8").trim(),
+  };
 }
 
 /**

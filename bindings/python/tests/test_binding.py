@@ -2,7 +2,7 @@ import json
 import os
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +18,7 @@ def contains(actual: Any, expected: Any) -> bool:
     if isinstance(expected, dict):
         return all(contains(actual[name], value) for name, value in expected.items())
     if isinstance(expected, list):
-        return len(actual) == len(expected) and all(map(contains, actual, expected))
+        return len(actual) == len(expected) and all(map(contains, actual, expected, strict=True))
     return bool(actual == expected)
 
 
@@ -36,7 +36,7 @@ def test_example_exchanges() -> None:
 @pytest.mark.parametrize("attempt", [1, 2])
 def test_each_test_gets_a_clean_cluster(holdfast: Cluster, attempt: int) -> None:
     assert os.environ["KAFKA_BROKERS"] == holdfast.bootstrap_servers
-    assert holdfast.now() < datetime.now(timezone.utc) + timedelta(days=1)
+    assert holdfast.now() < datetime.now(UTC) + timedelta(days=1)
     holdfast.create_topic("orders")
     holdfast.advance(timedelta(days=2))
     holdfast.broker(1).wipe()
@@ -135,7 +135,7 @@ def test_markers_add_up(holdfast: Cluster) -> None:
 
 def test_times_are_iso_strings_and_headers_may_be_none(holdfast: Cluster) -> None:
     holdfast.create_topic("t")
-    holdfast.produce("t", [{"value": {"at": datetime(2020, 1, 2, tzinfo=timezone.utc)}, "headers": {"a": None}}])
+    holdfast.produce("t", [{"value": {"at": datetime(2020, 1, 2, tzinfo=UTC)}, "headers": {"a": None}}])
     (record,) = holdfast.records("t")
     assert (record.json(), record.headers) == ({"at": "2020-01-02T00:00:00+00:00"}, {"a": None})
 

@@ -3,7 +3,7 @@ from __future__ import annotations
 import os
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any, Literal, TypeVar
 
@@ -292,7 +292,7 @@ class Cluster(_Owner):
 
     def now(self) -> datetime:
         """Returns the time on the brokers' clocks."""
-        return datetime.fromtimestamp(self._call("now") / 1000, timezone.utc)
+        return datetime.fromtimestamp(self._call("now") / 1000, UTC)
 
     def advance(self, time: timedelta, *, clients: Literal["alive", "silent"] = "alive") -> None:
         """Skips time, and waits for the work that became due. With "silent", group members' sessions expire."""

@@ -110,7 +110,7 @@ class Process:
                 try:
                     message = json.loads(line)
                     inbox = self._inboxes.get(message["params"]["request"] if "method" in message else message["id"])
-                except (ValueError, KeyError, TypeError):
+                except ValueError, KeyError, TypeError:
                     self._log.append(line)
                     continue
                 if inbox is not None:
