@@ -72,7 +72,7 @@ runs() {
 
 # Installs the packages of the system that the stages need.
 install_tools() {
-  need javac openjdk-17-jdk-headless || echo "no Java: the tests with Java programs will fail"
+  need javac openjdk-25-jdk-headless || echo "no Java: the tests with Java programs will fail"
   python3 -m pip --version > /dev/null 2>&1 || need pip3 python3-pip || echo "no pip: Python's clients will be missing"
   need ip iproute2 || echo "no ip: the tests in network namespaces will fail"
   need mvn maven || echo "no Maven: Apache Kafka's jars must come from KAFKA_HOME"

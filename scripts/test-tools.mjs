@@ -8,7 +8,7 @@ const probe = (reason, command, ...args) => (spawnSync(command, args).status ===
 
 /** For each tool, a function that returns why it is missing, or null if it is installed. */
 const TOOLS = {
-  java: () => probe("a Java 17 development kit (java and javac) is not on the PATH", "javac", "-version"),
+  java: () => probe("a Java 25 development kit (java and javac) is not on the PATH", "javac", "-version"),
   kafka: () => {
     const home = process.env.KAFKA_HOME;
     if (home) return hasJars(join(home, "libs")) ? null : `KAFKA_HOME is ${home}, which contains no libs/*.jar`;

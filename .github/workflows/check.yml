@@ -15,7 +15,7 @@ jobs:
     container:
       # The scripts install Debian's packages. Some tests mount file systems, leave the network or run
       # podman, and others wait for orphaned processes to disappear.
-      image: node:20-bookworm
+      image: node:20-trixie
       options: --privileged --init
     steps:
       - uses: actions/checkout@v7
@@ -27,6 +27,9 @@ jobs:
         with:
           go-version-file: test/interop/go/go.mod
           cache: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
       - uses: mamba-org/setup-micromamba@v3
       - run: git config --system --add safe.directory "*"
       - run: ${{ inputs.command }}

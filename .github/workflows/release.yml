@@ -30,7 +30,7 @@ jobs:
           node-version-file: scripts/release/node-version
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.12"
+          python-version-file: .python-version
       - name: Check that the tag is the package's version
         if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
@@ -66,7 +66,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: npm ci
       - name: Build and try the executable
         run: |
@@ -107,7 +107,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
@@ -164,7 +164,7 @@ jobs:
           node-version-file: scripts/release/node-version
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.12"
+          python-version-file: .python-version
       - uses: azure/setup-helm@v5
       - uses: actions/download-artifact@v8
         with:

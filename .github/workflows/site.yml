@@ -11,7 +11,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version-file: scripts/release/node-version
       - name: Take the site as it is, with the brokers of earlier releases
         run: |
           if git fetch --depth 1 origin site; then

@@ -10,9 +10,9 @@ import type { Rows } from "./row.js";
 
 const CPU = "a Spring Boot suite with @EmbeddedKafka: CPU of the JVM and the broker";
 const LIBRARIES = [
-  "org.springframework.boot:spring-boot-starter-kafka-test:4.0.0",
-  "org.junit.platform:junit-platform-console:6.0.1",
-  "com.google.code.gson:gson:2.13.2",
+  "org.springframework.boot:spring-boot-starter-kafka-test:4.2.1",
+  "org.junit.platform:junit-platform-console:6.1.3",
+  "com.google.code.gson:gson:2.15.0",
 ];
 const QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
 const run = promisify(execFile);

@@ -1,5 +1,5 @@
 // Builds the JUnit extension, and the runtime jar for this platform with the Node that runs the build:
-// node scripts/release/jars.mjs OUTPUT-DIRECTORY [--install]. Needs Maven and a Java 17 development kit.
+// node scripts/release/jars.mjs OUTPUT-DIRECTORY [--install]. Needs Maven and a Java 25 development kit.
 // `--install` also puts the jars into the local Maven repository.
 import { createHash } from "node:crypto";
 import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -120,6 +120,6 @@ async function run(program, ...args) {
   const { default: spawn } = await import("cross-spawn");
   const { status, error } = spawn.sync(program, args, { stdio: ["ignore", 2, 2] });
   if (error)
-    throw new Error(`${program} could not be started (${error.code}). Install Maven and a Java 17 development kit.`);
+    throw new Error(`${program} could not be started (${error.code}). Install Maven and a Java 25 development kit.`);
   if (status !== 0) throw new Error(`${program} exited with code ${status}.`);
 }

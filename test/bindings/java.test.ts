@@ -98,7 +98,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   });
 
   test("the same tests pass with Spring Boot 4 and JUnit 6", { skip: unlessAllVariants }, async () => {
-    project.write("pom.xml", springPom("4.0.0", "org.springframework.boot:spring-boot-starter-kafka"));
+    project.write("pom.xml", springPom("4.2.1", "org.springframework.boot:spring-boot-starter-kafka"));
     await assertTestsPass();
   });
 
@@ -133,7 +133,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     ];
     await assertSwitchedTestsPass(
       "boot-4",
-      springPom("4.0.0", ...SWITCHED, `${BINDER}:5.0.0`, ...own),
+      springPom("4.2.1", ...SWITCHED, `${BINDER}:5.1.1`, ...own),
       SWITCHED_CLASSES,
     );
   });
@@ -144,6 +144,10 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
 
   test("switched tests pass with Quarkus", async () => {
     await assertSwitchedTestsPass("quarkus", quarkusPom("3.33.2"), ["DevServicesTest"]);
+  });
+
+  test("switched tests pass with a newer Quarkus than the jar is built with", { skip: unlessAllVariants }, async () => {
+    await assertSwitchedTestsPass("newer-quarkus", quarkusPom("3.38.1"), ["DevServicesTest"]);
   });
 
   test("killing the JVM leaves no process or directory", async () => {

@@ -27,10 +27,10 @@ export function springPom(version: string, ...dependencies: string[]): string {
 }
 
 export function quarkusPom(version: string): string {
-  const plugins = ["compiler-plugin:3.14.0", "surefire-plugin:3.5.4"].map(
+  const plugins = ["compiler-plugin:3.16.0", "surefire-plugin:3.7.0"].map(
     (name) => `<plugin>${coordinates(`org.apache.maven.plugins:maven-${name}`)}</plugin>`,
   );
-  const head = `<properties><maven.compiler.release>17</maven.compiler.release></properties>
+  const head = `<properties><maven.compiler.release>25</maven.compiler.release></properties>
     <dependencyManagement><dependencies><dependency>
       ${coordinates(`io.quarkus:quarkus-bom:${version}`)}<type>pom</type><scope>import</scope>
     </dependency></dependencies></dependencyManagement>

@@ -10,9 +10,9 @@ testSamples(
   unlessJava,
   async (variant) => {
     const jars = await mavenClassPath(
-      "org.slf4j:slf4j-api:2.0.17",
-      "org.springframework.boot:spring-boot-starter:3.5.6",
-      "org.springframework.kafka:spring-kafka:3.3.10",
+      "org.slf4j:slf4j-api:2.0.20",
+      "org.springframework.boot:spring-boot-starter:4.2.1",
+      "org.springframework.boot:spring-boot-starter-kafka:4.2.1",
     );
     return {
       command: [...(await javaCommand(join(PROGRAMS, "SpringBilling.java"), "billing.SpringBilling", jars)), variant],

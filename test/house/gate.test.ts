@@ -70,7 +70,7 @@ test("a stage runs only its own steps, and can save their times", { skip }, (con
 test("a stage installs the tools that its suites need, and not the large ones of other stages", { skip }, (context) => {
   const run = gate(context);
   const packages: Record<string, string> = {
-    ...{ java: "openjdk-17-jdk-headless", kafka: "maven", namespaces: "iproute2" },
+    ...{ java: "openjdk-25-jdk-headless", kafka: "maven", namespaces: "iproute2" },
     ...{ python: "python3-pip", go: "golang-go" },
   };
   const installed = Object.fromEntries(stages.map((stage) => [stage, run(stage).installed]));

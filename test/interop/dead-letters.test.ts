@@ -87,9 +87,9 @@ test("Spring Kafka's dead letters go back once, also from behind a retry topic",
 }, async (context) => {
   await makeTopics("spring", "retried");
   const jars = await mavenClassPath(
-    "org.slf4j:slf4j-api:2.0.17",
-    "org.springframework.boot:spring-boot-starter:3.5.6",
-    "org.springframework.kafka:spring-kafka:3.3.10",
+    "org.slf4j:slf4j-api:2.0.20",
+    "org.springframework.boot:spring-boot-starter:4.2.1",
+    "org.springframework.boot:spring-boot-starter-kafka:4.2.1",
   );
   start(context, await javaCommand(join(FOLDER, "FailingSpring.java"), "failing.FailingSpring", jars));
   await checkResend("spring", NO_CUSTOMER);

@@ -24,6 +24,7 @@ import org.springframework.test.context.*;
 @SpringBootTest(properties = {
   "spring.kafka.security.protocol=SASL_SSL",
   "spring.kafka.producer.bootstrapServers=${team}",
+  "spring.kafka.producer.value-serializer=org.apache.kafka.common.serialization.ByteArraySerializer",
   "spring.kafka.consumer.bootstrap-servers[0]=${team}",
   "spring.kafka.consumer.auto-offset-reset=earliest",
   "spring.kafka.admin.properties[bootstrap.servers]=${team}",

@@ -8,10 +8,10 @@ testSamples(
   unlessJava || unlessPostgres,
   async (variant, context) => {
     const jars = await mavenClassPath(
-      "org.slf4j:slf4j-api:2.0.17",
-      "org.springframework.boot:spring-boot-starter-jdbc:3.5.6",
-      "org.springframework.kafka:spring-kafka:3.3.10",
-      "org.postgresql:postgresql:42.7.7",
+      "org.slf4j:slf4j-api:2.0.20",
+      "org.springframework.boot:spring-boot-starter-jdbc:4.2.1",
+      "org.springframework.boot:spring-boot-starter-kafka:4.2.1",
+      "org.postgresql:postgresql:42.7.15",
     );
     const { address, query } = await startPostgres(context);
     return {

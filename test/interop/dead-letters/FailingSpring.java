@@ -8,12 +8,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.annotation.BackOff;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.annotation.RetryableTopic;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
-import org.springframework.retry.annotation.Backoff;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.util.backoff.FixedBackOff;
 
@@ -47,7 +47,7 @@ public class FailingSpring {
     throw new IllegalStateException("No customer " + order.key());
   }
 
-  @RetryableTopic(attempts = "2", backoff = @Backoff(10), numPartitions = "2", autoStartDltHandler = "false")
+  @RetryableTopic(attempts = "2", backOff = @BackOff(delay = 10), numPartitions = "2", autoStartDltHandler = "false")
   @KafkaListener(topics = "retried", groupId = "shipping")
   void ship(ConsumerRecord<String, byte[]> order) {
     throw new IllegalStateException("No customer " + order.key());

@@ -23,7 +23,7 @@ const LIBRDKAFKA_CONSUMER = {
 /** Returns the reason why the libraries cannot be used; false if they can, as they must in CI. */
 export function librariesSkipReason(): string | false {
   if (process.env.CI === "true" || spawnSync("javac", ["-version"]).status === 0) return pythonSkipReason();
-  return "a Java 17 development kit (java and javac) is not on the PATH";
+  return "a Java 25 development kit (java and javac) is not on the PATH";
 }
 
 export async function openLibraries(): Promise<Libraries> {

@@ -14,6 +14,7 @@ public class RedpandaContainer extends HoldfastContainer<RedpandaContainer> {
     this(DockerImageName.parse(image));
   }
 
+  @SuppressWarnings("this-escape") // addEnv only stores the variable.
   public RedpandaContainer(DockerImageName image) {
     super(image, 9092);
     addEnv("KAFKA_NODE_ID", "0");
