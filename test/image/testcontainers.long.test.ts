@@ -70,7 +70,7 @@ describe("Testcontainers starts the image", { skip: unlessPodman }, () => {
     });
 
     test(`Node: ${mode}`, async () => {
-      const packages = await npmPackage("@testcontainers/kafka@11.14.0");
+      const packages = await npmPackage("@testcontainers/kafka@12.2.0");
       const env = { NODE_PATH: join(packages, "node_modules") };
       await assertStarts([process.execPath, join(PROGRAMS, "start-kafka.cjs"), image], env);
     });

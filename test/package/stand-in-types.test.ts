@@ -13,7 +13,7 @@ test("the started stand-ins have the type of Testcontainers", async (context) =>
   const folder = mkdtempSync(join(tmpdir(), "holdfast-types-"));
   context.after(() => rmSync(folder, { recursive: true }));
   symlinkSync(
-    join(await npmPackage("@testcontainers/kafka@11.14.0"), "node_modules"),
+    join(await npmPackage("@testcontainers/kafka@12.2.0"), "node_modules"),
     join(folder, "node_modules"),
     "junction",
   );

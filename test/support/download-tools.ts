@@ -21,5 +21,5 @@ if (stages.length === 0 || stages.includes("clients")) {
   await jarsOf("3.9");
   await testJars(RELEASES[0]);
   await goProgram();
-  await npmPackage("@platformatic/kafka@2.15.0");
+  await npmPackage("@platformatic/kafka@2.20.0");
 }

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { npmPackage } from "./tools.js";
 
-const NEST = ["common", "core", "microservices"].map((name) => `@nestjs/${name}@11.2.12`);
-const CLIENTS = ["kafkajs@2.2.4", "@platformatic/kafka@2.15.0", "reflect-metadata@0.2.2", "rxjs@7.8.2"];
+const NEST = ["common", "core", "microservices"].map((name) => `@nestjs/${name}@12.9.0`);
+const CLIENTS = ["kafkajs@2.2.4", "@platformatic/kafka@2.20.0", "reflect-metadata@0.2.2", "rxjs@7.8.2"];
 
 /** Returns a `node_modules` with the test runners and clients that the guides' TypeScript examples import. */
 export async function typeScriptTools(): Promise<string> {
-  return join(await npmPackage("vitest@4.1.12", "jest@30.5.2", "@types/node@20", ...NEST, ...CLIENTS), "node_modules");
+  return join(await npmPackage("vitest@5.1.2", "jest@30.5.2", "@types/node@20", ...NEST, ...CLIENTS), "node_modules");
 }

@@ -57,8 +57,8 @@ test("every frame's window is narrowed to what its blocks can fill", () => {
   const frames = Buffer.concat([small, SKIPPABLE, streamed(sample(300_000))]);
   narrowWindows(frames, 2 ** 28);
   const windowOf = (frameAt: number) => 2 ** (10 + (frames[frameAt + WINDOW_AT] >> 3));
-  // The frames have two and five blocks, of which the last is empty.
-  assert.deepEqual([windowOf(0), windowOf(small.length + SKIPPABLE.length)], [262_144, 1_048_576]);
+  // The frames have one and three blocks.
+  assert.deepEqual([windowOf(0), windowOf(small.length + SKIPPABLE.length)], [131_072, 524_288]);
 });
 
 test("damaged frames are rejected or decoded alike by both decoders", () => {

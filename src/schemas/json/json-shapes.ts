@@ -305,7 +305,7 @@ class ShapeReader {
 }
 
 /** Returns the keywords for the first items and for the others, which differ between the drafts. */
-function itemKeywords(node: SchemaNode): [tuple: string, rest: string] {
+export function itemKeywords(node: SchemaNode): [tuple: string, rest: string] {
   return Array.isArray(node.keywords.get("items")) ? ["items", "additionalItems"] : ["prefixItems", "items"];
 }
 

@@ -1,32 +1,30 @@
-import { format, type OutputUnit, type Schema, validate } from "@cfworker/json-schema";
+import { type OutputUnit, type SchemaObject, Validator } from "@cfworker/json-schema";
 import { type Json, JsonNumber } from "../json-tree.js";
 import { EncodingError } from "../typed-value.js";
 import { toEncodingError } from "./json-errors.js";
 import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.js";
-import { BOUNDS, boundsOf } from "./json-shapes.js";
+import { BOUNDS, boundsOf, itemKeywords } from "./json-shapes.js";
 import { unicodePattern } from "./unicode-pattern.js";
 
 const DATA_KEYWORDS = ["type", "const", "enum", "required", "dependentRequired", "uniqueItems"];
 const NUMBER_KEYWORDS = [...Object.values(BOUNDS).flat(), "minContains", "maxContains"];
 const SCHEMA_KEYWORDS = [
   ...["not", "propertyNames", "additionalProperties", "unevaluatedProperties"],
-  ...["contains", "additionalItems", "unevaluatedItems"],
+  ...["contains", "unevaluatedItems"],
 ];
-
-// The library lacks the international formats, which also allow characters beyond ASCII.
-for (const [name, plain] of Object.entries({
-  iri: "uri",
-  "iri-reference": "uri-reference",
-  "idn-email": "email",
-  "idn-hostname": "hostname",
-}))
-  format[name] = (text) => format[plain](text.replace(/[\u{a0}-\u{10ffff}]/gu, "x"));
+/** Matches the library's error for a reference to a schema that it does not have. */
+const UNRESOLVED = /^Unresolved \$ref "([^"]*)"/;
 
 /** Checks values against a JSON Schema and its parts. */
 export class JsonValidator {
-  private readonly converted = new Map<SchemaNode, Schema>();
-  private readonly targets: Record<string, Schema> = {};
-  private references = 0;
+  private readonly validator = new Validator(true, { defaultDraft: "2020-12", shortCircuit: false });
+  /** The address of each schema that was checked against, or that a reference points to. */
+  private readonly addresses = new Map<Subschema, string>();
+  /** The schemas that have an address, but are not converted yet. */
+  private readonly pending: [string, Subschema][] = [];
+  /** Why the library has no schema at an address. That matters only to a value which reaches it. */
+  private readonly problems = new Map<string, Error>();
+  private count = 0;
 
   /** Throws an `EncodingError` if the value does not match, or if it reaches a part that cannot be checked. */
   check(schema: Subschema, value: unknown): void {
@@ -45,29 +43,68 @@ export class JsonValidator {
   }
 
   private errorsOf(schema: Subschema, value: unknown): OutputUnit[] {
+    const address = this.addressOf(() => schema);
+    this.addPending();
     try {
-      return validate(value, this.convert(schema), "2020-12", this.targets, false).errors;
+      const problem = this.problems.get(address);
+      if (problem !== undefined) throw problem;
+      return this.validator.validateAt(value, address).errors.map((each) => this.withExpectedValues(each));
     } catch (error) {
       // For example, the schema contains a reference that cannot be resolved.
-      throw new EncodingError(`The schema cannot be used: ${(error as Error).message.split("\n", 1)[0]}.`);
+      const { message } = this.problems.get(UNRESOLVED.exec((error as Error).message)?.[1] ?? "") ?? (error as Error);
+      throw new EncodingError(`The schema cannot be used: ${message.split("\n", 1)[0]}.`);
     }
   }
 
-  /** Converts a schema of any draft to draft 2020-12 without dynamic references, which the library lacks. */
-  private convert(node: Subschema): Schema {
-    // The library reports no location for the schema `false`.
+  /** The library's errors for `const` and `enum` do not say what is allowed. */
+  private withExpectedValues(unit: OutputUnit): OutputUnit {
+    const { keyword, absoluteKeywordLocation: location = "" } = unit;
+    if (keyword !== "const" && keyword !== "enum") return unit;
+    const schema = this.validator.resolve(location.replace(/#?\/\w+$/, "")) as SchemaObject;
+    const expected = `${keyword === "enum" ? "any of " : ""}${JSON.stringify(schema[keyword])}`;
+    return { ...unit, error: `Instance does not match ${expected}.` };
+  }
+
+  /** Returns the address of a schema, which `addPending` converts later, because references may form cycles. */
+  private addressOf(find: () => Subschema): string {
+    const unused = `schema://holdfast/${this.count}`;
+    try {
+      const schema = find();
+      const known = this.addresses.get(schema);
+      if (known !== undefined) return known;
+      this.addresses.set(schema, unused);
+      this.pending.push([unused, schema]);
+    } catch (error) {
+      this.problems.set(unused, error as Error);
+    }
+    this.count++;
+    return unused;
+  }
+
+  private addPending(): void {
+    for (const [address, schema] of this.pending) {
+      try {
+        this.validator.addSchema(this.convert(schema), { retrievalURI: address });
+      } catch (error) {
+        this.problems.set(address, error as Error);
+      }
+    }
+    this.pending.length = 0;
+  }
+
+  /** Converts a schema of any draft to draft 2020-12 without dynamic references, which the nodes have resolved. */
+  private convert(node: Subschema): SchemaObject {
+    // An empty `enum` lets the errors treat the schema `false` like any other list of values.
     if (typeof node === "boolean") return node ? {} : { enum: [] };
-    let schema = this.converted.get(node);
-    if (schema !== undefined) return schema;
     if (node.dialectProblem !== undefined) throw new UnsupportedError(node.dialectProblem);
-    schema = Object.fromEntries(boundsOf(node, NUMBER_KEYWORDS)) as Schema;
+    const schema: Record<string, unknown> = Object.fromEntries(boundsOf(node, NUMBER_KEYWORDS));
     for (const key of DATA_KEYWORDS) if (node.has(key)) schema[key] = plainValue(node.keywords.get(key) as Json);
     for (const key of SCHEMA_KEYWORDS) if (node.has(key)) schema[key] = this.convert(node.schema(key));
     if (node.has("format") && !node.annotatesFormat) schema.format = String(node.keywords.get("format"));
     if (node.has("pattern")) schema.pattern = unicodePattern(node.text("pattern") as string);
-    if (node.has("prefixItems")) schema.prefixItems = this.convertList(node, "prefixItems");
-    if (Array.isArray(node.keywords.get("items"))) schema.items = this.convertList(node, "items");
-    else if (node.has("items")) schema.items = this.convert(node.schema("items"));
+    const [tuple, rest] = itemKeywords(node);
+    if (node.has(tuple)) schema.prefixItems = this.convertList(node, tuple);
+    if (node.has(rest)) schema.items = this.convert(node.schema(rest));
     if (node.has("properties")) schema.properties = this.convertMembers(node, "properties");
     if (node.has("patternProperties"))
       schema.patternProperties = this.convertMembers(node, "patternProperties", unicodePattern);
@@ -78,41 +115,30 @@ export class JsonValidator {
     // Only within `allOf` does the library hide from a schema's `unevaluated…` what its neighbours have evaluated.
     const allOf = [...this.inPlaceSchemas(node)];
     if (allOf.length > 0) schema.allOf = allOf;
-    this.converted.set(node, schema);
-    return schema;
+    return schema as SchemaObject;
   }
 
   /** Yields a schema for each keyword that applies other schemas to the same value. */
-  private *inPlaceSchemas(node: SchemaNode): Iterable<Schema> {
-    for (const keyword of REFERENCE_KEYWORDS) if (node.has(keyword)) yield this.reference(() => node.target(keyword));
+  private *inPlaceSchemas(node: SchemaNode): Iterable<SchemaObject> {
+    for (const keyword of REFERENCE_KEYWORDS)
+      if (node.has(keyword)) yield { $ref: this.addressOf(() => node.target(keyword)) };
     yield* this.convertList(node, "allOf");
     for (const key of ["anyOf", "oneOf"]) if (node.has(key)) yield { [key]: this.convertList(node, key) };
     for (const [name, each] of node.namedSchemas("dependentSchemas"))
       yield { dependentSchemas: { [name]: this.convert(each) } };
-    if (!node.has("if")) return;
-    const condition = this.convert(node.schema("if"));
-    const outcomes = Object.fromEntries(["then", "else"].map((key) => [key, this.convert(node.schema(key))]));
-    yield { if: condition };
-    // The double negation hides from `then` what the condition has evaluated.
-    yield { if: { not: { not: condition } }, ...outcomes };
+    if (node.has("if"))
+      yield Object.fromEntries(["if", "then", "else"].map((key) => [key, this.convert(node.schema(key))]));
   }
 
-  /** Returns a reference whose target is converted on first use, because references may form cycles. */
-  private reference(target: () => Subschema): Schema {
-    const address = String(this.references++);
-    const get = (): string => {
-      this.targets[address] ??= this.convert(target());
-      return address;
-    };
-    // The library expects the resolved address in this hidden property.
-    return Object.defineProperty({ $ref: address }, "__absolute_ref__", { get });
-  }
-
-  private convertList(node: SchemaNode, keyword: string): Schema[] {
+  private convertList(node: SchemaNode, keyword: string): SchemaObject[] {
     return node.schemas(keyword).map((each) => this.convert(each));
   }
 
-  private convertMembers(node: SchemaNode, keyword: string, rename = (name: string) => name): Record<string, Schema> {
+  private convertMembers(
+    node: SchemaNode,
+    keyword: string,
+    rename = (name: string) => name,
+  ): Record<string, SchemaObject> {
     return Object.fromEntries(node.namedSchemas(keyword).map(([name, each]) => [rename(name), this.convert(each)]));
   }
 }

@@ -3,7 +3,7 @@ import { npmPackage } from "../../support/tools.js";
 import { advises, SERVICES, testSamples } from "../samples.js";
 
 const PEERS = [
-  ...["common", "core", "platform-express"].map((name) => `@nestjs/${name}@11.2.12`),
+  ...["common", "core", "platform-express"].map((name) => `@nestjs/${name}@12.9.0`),
   ...["kafkajs@2.2.4", "reflect-metadata@0.2.2", "rxjs@7.8.2"],
 ];
 const HTTP = { input: undefined, inputHttp: "/orders", output: "orders" };
@@ -13,7 +13,7 @@ testSamples(
   false,
   async (variant) => ({
     command: [process.execPath, join(SERVICES, "nest-orders.cjs"), variant],
-    env: { NODE_PATH: join(await npmPackage("@nestjs/microservices@11.2.12", ...PEERS), "node_modules") },
+    env: { NODE_PATH: join(await npmPackage("@nestjs/microservices@12.9.0", ...PEERS), "node_modules") },
   }),
   [
     { variant: "waits" },

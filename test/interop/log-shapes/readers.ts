@@ -74,7 +74,7 @@ export const CLIENTS: readonly Client[] = [
   {
     name: "platformatic",
     skip: process.env.CI !== "true" && !("zstdDecompressSync" in zlib) && "@platformatic/kafka needs Node 22.22",
-    program: async () => ({ command: [process.execPath, NODE_READER, await npmPackage("@platformatic/kafka@2.15.0")] }),
+    program: async () => ({ command: [process.execPath, NODE_READER, await npmPackage("@platformatic/kafka@2.20.0")] }),
   },
 ];
 
