@@ -58,7 +58,7 @@ export async function tieredRead(engine: EngineName): Promise<TieredRead> {
         const link = await admin.broker(plan.id);
         const samples = [residentMegabytes(pid as number)];
         const [beginMs, beginCpu] = [performance.now(), cpuSeconds(cluster)];
-        for (let offset = 0, fetches = 0; offset < end; ) {
+        for (let offset = 0, fetches = 0; offset < end;) {
           const [{ records: found }] = await fetchFrom(link, topic, [{ partition: 0, offset, bytes: MIB }], {
             bytes: MIB,
             waitMs: 500,

@@ -63,7 +63,7 @@ export async function siteLoss(bulkBytes: number): Promise<Record<StandbyFigure,
     for (const spec of [`busy:${PARTITIONS}:3`, `bulk:${BULK.partitions}:1`, "paid:1:3"]) await makeTopic(main, spec);
     await withAdmin(main, async (admin) => {
       const write = await writerTo(admin, "bulk", BULK.recordBytes);
-      for (let bytes = 0; bytes < bulkBytes; ) bytes += BULK.recordBytes * (await write(() => true));
+      for (let bytes = 0; bytes < bulkBytes;) bytes += BULK.recordBytes * (await write(() => true));
     });
     report("old records written");
     const load = new Load(main);

@@ -21,7 +21,7 @@ export class SchemaIds {
   replay(batch: Uint8Array): void {
     if (isControl(batch, 0)) return;
     const { cursor, highest } = this;
-    for (cursor.reset(batch, 0); cursor.next(); ) {
+    for (cursor.reset(batch, 0); cursor.next();) {
       const [{ subject }, { id }] = [fieldsOf(cursor.key), fieldsOf(cursor.value)];
       if (typeof subject !== "string") continue;
       const context = contextOf(subject);

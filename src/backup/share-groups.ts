@@ -27,7 +27,7 @@ export class SavedShareGroups {
   replay(batch: Uint8Array): void {
     if (isControl(batch, 0)) return;
     const { cursor, states } = this;
-    for (cursor.reset(batch, 0); cursor.next(); ) {
+    for (cursor.reset(batch, 0); cursor.next();) {
       if (cursor.key === null || recordTypeOf(cursor.key) !== ShareSnapshot.type) continue;
       const key = decodeRecordKey(ShareSnapshot, cursor.key);
       const snapshot = cursor.value && decodeRecordValue(ShareSnapshot, cursor.value).value;

@@ -62,8 +62,7 @@ export type ReplicaEvent =
   | OffsetEvent<"set-aside">;
 /** The controller fenced or unfenced the broker `peer`. */
 export type BrokerStateEvent =
-  | (BaseEvent<"fenced"> & { readonly peer: number })
-  | (BaseEvent<"unfenced"> & { readonly peer: number });
+  (BaseEvent<"fenced"> & { readonly peer: number }) | (BaseEvent<"unfenced"> & { readonly peer: number });
 /**
  * The state of a consumer group changed. `detail` contains `group`, `state`, `members` (a count)
  * and, if a broker reported it, `generation`.
@@ -76,8 +75,7 @@ export type GroupEvent = BaseEvent<"group">;
 export type TransactionEvent = BaseEvent<"transaction">;
 /** A topic was created or deleted, or a config changed. */
 export type AdminEvent =
-  | (BaseEvent<"topic"> & { readonly topic: string })
-  | (BaseEvent<"config"> & { readonly topic?: string });
+  (BaseEvent<"topic"> & { readonly topic: string }) | (BaseEvent<"config"> & { readonly topic?: string });
 /** A consumer group committed an offset. */
 export type OffsetCommittedEvent = BaseEvent<"offset-committed"> & {
   readonly topic?: string;

@@ -208,7 +208,7 @@ export function recordsIn(request: Request, topics: TopicsImage, cursor: RecordC
       records !== null && batchFlaw(records, at, records.length) === null;
       at += batchBytes(records, at)
     ) {
-      for (cursor.reset(records, at); cursor.next(); ) {
+      for (cursor.reset(records, at); cursor.next();) {
         const { timestamp, exactTimestamp, key, value, headers } = cursor;
         found.push(topicRecord({ topic, partition, offset: -1, timestamp, exactTimestamp, key, value, headers }));
       }

@@ -41,7 +41,7 @@ export class RemoteAccess implements ClusterAccess {
     const registry = ownRegistry(registryUrl.split(","), runtime);
     const state = { isOpen: false };
     const isOpen = (): boolean => state.isOpen;
-    for (const deadline = servedMs() + WAIT_TIMEOUT_MS; ; ) {
+    for (const deadline = servedMs() + WAIT_TIMEOUT_MS; ;) {
       let admin: Admin | undefined;
       try {
         admin = await Admin.connect(bootstrapServers, undefined, undefined, closableRuntime(runtime, isOpen), isOpen);

@@ -138,7 +138,7 @@ function isRepresentable(token: string): boolean {
 
 /** Yields the tokens of valid JSON. */
 export function* tokenize(text: string): Generator<string> {
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const char = text[at];
     if (isSpace(char)) {
       at++;

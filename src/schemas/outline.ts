@@ -2,8 +2,7 @@
 
 /** A kind of value other than text. `instant` is a date and time with a time zone, and `local` one without. */
 export type ValueKind =
-  | ("null" | "boolean" | "integer" | "number" | "list" | "object")
-  | ("date" | "time" | "instant" | "local");
+  ("null" | "boolean" | "integer" | "number" | "list" | "object") | ("date" | "time" | "instant" | "local");
 
 /** The values that a field allows. */
 export interface ValueForm {

@@ -1,11 +1,6 @@
 /** A decoded value as human-readable JSON. Numbers that JavaScript cannot represent are strings. */
 export type ShownValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly ShownValue[]
-  | { readonly [name: string]: ShownValue };
+  null | boolean | number | string | readonly ShownValue[] | { readonly [name: string]: ShownValue };
 
 /** Maximum nesting depth of a value. It is limited because a schema may reference itself. */
 const MAX_DEPTH = 64;

@@ -84,7 +84,7 @@ export function shrink(scenario: Scenario, parts: WorldParts, invariant: number,
   };
   let current = scenario;
   for (let size = Math.ceil(current.faults.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let at = 0; at < current.faults.length && budget > 0; ) {
+    for (let at = 0; at < current.faults.length && budget > 0;) {
       const faults = current.faults.slice(0, at).concat(current.faults.slice(at + size));
       const candidate = { ...current, faults };
       if (stillFails(candidate)) current = candidate;

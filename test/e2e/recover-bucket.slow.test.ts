@@ -59,7 +59,7 @@ test("a cluster of `up` is recovered despite a missing segment and a killed atte
   await lost.run("group alter workers share.auto.offset.reset=earliest");
   await withAdmin(lost.cluster, async (admin) => {
     const worker = await ScriptedShareConsumer.join(admin, "workers", "orders", "first");
-    for (let offset = 0; offset < 5; ) {
+    for (let offset = 0; offset < 5;) {
       const accepted = (await worker.fetch()).map(() => ACCEPT);
       await worker.acknowledge(offset, accepted);
       offset += accepted.length;

@@ -46,7 +46,7 @@ function fillDisk(disk: TinyDisk): string {
   const path = join(disk.path, "filler");
   const filler = openSync(path, "w");
   try {
-    for (const block = Buffer.alloc(4096); ; ) writeSync(filler, block);
+    for (const block = Buffer.alloc(4096); ;) writeSync(filler, block);
   } catch (error) {
     assert.equal((error as NodeJS.ErrnoException).code, "ENOSPC");
   } finally {

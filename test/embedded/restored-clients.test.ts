@@ -199,7 +199,7 @@ test("a client that reconnects during a restore learns about all brokers", async
   const counts = new Set<number>();
   const asking = cluster.bootstrapServers.split(",").map(async (address) => {
     const [host, port] = address.split(":");
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       isLast = isRestored;
       const link = new BrokerLink({ host, port: Number(port) }, 60_000, "application");
       try {

@@ -188,14 +188,14 @@ test("there are no circular imports", () => {
     files.map((path) => [path, staticImportsOf(read(path)).map((target) => posix.join(posix.dirname(path), target))]),
   );
   // Remove files that import no remaining file, because they cannot be part of a cycle.
-  for (let before = -1; before !== remaining.size; ) {
+  for (let before = -1; before !== remaining.size;) {
     before = remaining.size;
     for (const [path, targets] of remaining)
       if (!targets.some((target) => remaining.has(target))) remaining.delete(path);
   }
   // Each remaining file is in a cycle or imports a cycle. A file that no remaining file imports is
   // not part of a cycle itself.
-  for (let before = -1; before !== remaining.size; ) {
+  for (let before = -1; before !== remaining.size;) {
     before = remaining.size;
     const imported = new Set([...remaining.values()].flat());
     for (const path of remaining.keys()) if (!imported.has(path)) remaining.delete(path);

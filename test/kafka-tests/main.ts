@@ -105,7 +105,7 @@ async function work(queue: string[], startJvm: () => Jvm, store: Store, reasons:
     const jvm = startJvm();
     running.add(jvm);
     // A failed test can leave clients and system properties behind, so the next selection gets a new JVM.
-    for (let isClean = true; isClean && queue.length > 0; ) {
+    for (let isClean = true; isClean && queue.length > 0;) {
       const selection = queue.shift()!;
       const results = store.settled(selection, reasons);
       const settled = new Set(results.map(({ name }) => methodOf(name).split("#")[1]));

@@ -133,8 +133,7 @@ for (const release of sample(["2.8", "4.4"] as const)) {
     context.after(() => standby.end());
     for (const follower of standby.followers.values()) await follower.lines(1);
     await copyUpTo(old, 29, async (input) => {
-      for (let count = 1; input === 20 && !(await run.lines(count)).join().includes("a transaction was open"); )
-        count++;
+      for (let count = 1; input === 20 && !(await run.lines(count)).join().includes("a transaction was open");) count++;
     });
     const before = await outputUpTo(old, 29);
     run.child.kill("SIGTERM");

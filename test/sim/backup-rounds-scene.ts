@@ -158,7 +158,7 @@ export class RoundsScene {
       await backup.readRestored(
         backup.manifest.logs.find((log) => log.topic === topic) ?? assert.fail(topic),
         (batch) => {
-          for (cursor.reset(batch, 0); cursor.next(); ) {
+          for (cursor.reset(batch, 0); cursor.next();) {
             if (isControl(batch, 0))
               found.push(parseControlType(cursor.key) === ControlType.COMMIT ? "COMMIT" : "ABORT");
             else

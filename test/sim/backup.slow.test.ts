@@ -47,7 +47,7 @@ async function restoredValues(store: MemoryStore, id?: number): Promise<string[]
     const open = new Map<number, string[]>();
     await backup.readRestored(log, (batch) => {
       const producer = producerId(batch, 0);
-      for (cursor.reset(batch, 0); cursor.next(); ) {
+      for (cursor.reset(batch, 0); cursor.next();) {
         const value = Buffer.from(cursor.value ?? []).toString();
         const pending = open.get(producer) ?? [];
         if (isControl(batch, 0)) {

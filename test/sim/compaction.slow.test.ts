@@ -275,7 +275,7 @@ class CompactedWorld {
     const cursor = new RecordCursor((this.ports as Ports).compression);
     const remaining = new Map<string, number>();
     let previous = -1;
-    for (let at = log.logStartOffset; at < log.appendEndOffset; ) {
+    for (let at = log.logStartOffset; at < log.appendEndOffset;) {
       const read = new Read();
       read.startOffset = at;
       read.maxOffset = log.appendEndOffset;

@@ -85,7 +85,7 @@ class Queue {
     const cursor = new RecordCursor(SIM_CODECS.compression);
     const letters: string[] = [];
     for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
-      for (cursor.reset(bytes, at); cursor.next(); ) {
+      for (cursor.reset(bytes, at); cursor.next();) {
         const [, , offset, , count, message] = cursor.headers.map(({ value }) => Buffer.from(value ?? []).toString());
         letters.push(`${cursor.value && Buffer.from(cursor.value)} ${offset}#${count} ${message}`);
       }

@@ -92,7 +92,7 @@ test("a coordinator that resumes after a pause confirms no member before it has 
   const { cluster, coordinator, heartbeat } = startMember(MEMBERS.consumer);
   pauseUntilReplaced(cluster, coordinator);
   cluster.resume(coordinator);
-  for (const endMs = cluster.nowMs + 2000; cluster.nowMs < endMs; )
+  for (const endMs = cluster.nowMs + 2000; cluster.nowMs < endMs;)
     assert.equal(errorName(heartbeat()), "NOT_COORDINATOR");
 });
 

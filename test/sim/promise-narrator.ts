@@ -119,7 +119,7 @@ export class Narrator {
     const { segments, context, highWatermark } = this.cluster.log(id);
     const records: string[] = [];
     this.cluster.runOn(id, () => {
-      for (const scan = new SegmentScan(context, segments.first, 0, segments.first.size); scan.next(); ) {
+      for (const scan = new SegmentScan(context, segments.first, 0, segments.first.size); scan.next();) {
         const batch = scan.bytes.subarray(scan.at, scan.at + batchBytes(scan.bytes, scan.at));
         records.push(...readRecords(batch, []).map(({ value }) => `${value}/${partitionLeaderEpoch(batch, 0)}`));
       }

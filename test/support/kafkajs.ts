@@ -29,7 +29,7 @@ async function decompressSnappy(buffer: Buffer): Promise<Buffer> {
   if (buffer.subarray(0, 8).toString("latin1") !== "\u0082SNAPPY\u0000")
     return (await snappy.uncompress(buffer)) as Buffer;
   const blocks: Buffer[] = [];
-  for (let at = 16; at < buffer.length; ) {
+  for (let at = 16; at < buffer.length;) {
     const length = buffer.readUInt32BE(at);
     blocks.push((await snappy.uncompress(buffer.subarray(at + 4, at + 4 + length))) as Buffer);
     at += 4 + length;
@@ -105,7 +105,7 @@ export async function readWithKafkaJs(
   try {
     await cluster.addTargetTopic(topic);
     const deadline = Date.now() + 60_000;
-    for (let more = true; more || read.length < count; ) {
+    for (let more = true; more || read.length < count;) {
       if (Date.now() > deadline) throw new Error(`read ${read.length} of ${count} records of ${topic} within a minute`);
       more = false;
       for (const { partitionId, leader } of cluster.findTopicPartitionMetadata(topic)) {

@@ -18,7 +18,7 @@ export function logOn(disk: SimDisk, topic: string): ReadonlyMap<number, string>
     inode.read(0, bytes, 0, bytes.length);
     for (let at = 0; batchFlaw(bytes, at, bytes.length) === null; at += batchBytes(bytes, at)) {
       if (isControl(bytes, at)) continue;
-      for (cursor.reset(bytes, at); cursor.next(); )
+      for (cursor.reset(bytes, at); cursor.next();)
         values.set(cursor.offset, new TextDecoder().decode(cursor.value ?? undefined));
     }
   }

@@ -120,7 +120,7 @@ export class Cutter implements CutSource {
 
   private async retry(): Promise<Cut> {
     const { runtime } = this.admin;
-    for (const deadline = this.nowMs() + this.patienceMs; ; ) {
+    for (const deadline = this.nowMs() + this.patienceMs; ;) {
       const result = await this.attempt().catch((error: unknown) => {
         if (error instanceof NoResponseFailure) return error.message;
         throw error;

@@ -257,7 +257,7 @@ export class LogCopy {
       this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc, ...cleaning, ...first });
       [length, gaps, hasHorizon] = [0, 0, false];
     };
-    for (let isDone = end >= log.highWatermark; !isDone; ) {
+    for (let isDone = end >= log.highWatermark; !isDone;) {
       const from = end;
       for (const batch of await this.fetch(log, from, FETCH_BYTES)) {
         const first = baseOffset(batch, 0);

@@ -54,7 +54,7 @@ export async function deliver(
 export async function findDelivery(admin: Admin, claim: Claim): Promise<number | "safe" | "unknown"> {
   const end = (await offsetsAt(admin, [claim], LATEST)).get(nameOf(claim)) as number;
   let hasGap = false;
-  for (let offset = claim.from; offset < end; ) {
+  for (let offset = claim.from; offset < end;) {
     const { errorCode, records, highWatermark } = await fetchAt(admin, claim, offset);
     if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) return isRecent(admin, claim) ? "safe" : "unknown";
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || highWatermark <= offset) return "unknown";

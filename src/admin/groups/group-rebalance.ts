@@ -83,7 +83,7 @@ async function readRange(
 ): Promise<Uint8Array[] | null> {
   const batches: Uint8Array[] = [];
   let size = 0;
-  for (let offset = from; offset < to; ) {
+  for (let offset = from; offset < to;) {
     const { records } = await fetchPartition(admin, log.leader, { ...log, offset }, { bytes: FETCH_BYTES, waitMs: 0 });
     const fetched = batchesIn(records ?? new Uint8Array(0));
     if (fetched.length === 0) throw new Failure(`Broker ${log.leader} returned nothing for ${nameOf(log)}@${offset}.`);

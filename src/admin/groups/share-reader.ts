@@ -116,7 +116,7 @@ export class ShareReader {
     let progressMs = runtime.wallMs();
     let deliveryMs = progressMs;
     let { onWaiting } = this.options;
-    for (let isIdle = false; !this.isStopping && this.remaining > 0; ) {
+    for (let isIdle = false; !this.isStopping && this.remaining > 0;) {
       if ((await this.member.heartbeatIfDue()) || this.problem !== null) await this.findLeaders();
       const waitMs: number = isIdle ? IDLE_WAIT_MS : 0;
       let count = 0;
@@ -247,8 +247,8 @@ export class ShareReader {
       return { firstOffset, lastOffset, acknowledgeTypes };
     });
     let next = 0;
-    for (let at = 0; hasBatch(records, at); ) {
-      for (cursor.reset(records, at); !isControl(records, at) && cursor.next(); ) {
+    for (let at = 0; hasBatch(records, at);) {
+      for (cursor.reset(records, at); !isControl(records, at) && cursor.next();) {
         const { offset, timestamp, exactTimestamp, key, value, headers } = cursor;
         while (next < batches.length && batches[next].lastOffset < offset) next++;
         if (next === batches.length || offset < batches[next].firstOffset) continue;

@@ -184,7 +184,7 @@ class Layout {
   balanceLeaders(drafts: readonly Draft[]): void {
     const leaders = new Counts<number>();
     for (const { after } of this.drafts) leaders.add(after[0], 1);
-    for (let hasChanged = true; hasChanged; ) {
+    for (let hasChanged = true; hasChanged;) {
       hasChanged = false;
       for (const { after } of drafts) {
         const [best] = after.filter((id) => this.targets.includes(id)).sort((a, b) => leaders.of(a) - leaders.of(b));

@@ -19,7 +19,7 @@ export async function committedEnds(admin: Admin, partitions: readonly TopicPart
   const { runtime } = admin;
   const highWatermarks = await offsetsAt(admin, partitions, LATEST);
   const deadline = runtime.monotonicNs() + MARKER_TIMEOUT_MS * 1e6;
-  for (let mayAdvance = true; ; ) {
+  for (let mayAdvance = true; ;) {
     const ends = await offsetsAt(admin, partitions, LATEST, "read_committed");
     if (!mayAdvance || [...ends].every(([name, end]) => end >= (highWatermarks.get(name) ?? 0))) return ends;
     mayAdvance = runtime.monotonicNs() < deadline && (await mayHaveEndingTransactions(admin));

@@ -166,7 +166,7 @@ export function recordsIn(
   const abortedBatches = new AbortedBatches(aborted, cursor);
   let next = offset;
   let batchError: string | null = null;
-  for (let position = 0; position + 12 <= bytes.length; ) {
+  for (let position = 0; position + 12 <= bytes.length;) {
     const size = batchBytes(bytes, position);
     // The broker may have truncated the last batch at the size limit, so ignore an incomplete
     // batch.

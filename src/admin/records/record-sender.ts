@@ -169,7 +169,7 @@ export class RecordSender {
   async sendTo(partition: number, records: readonly RecordInput[]): Promise<SentBatch[]> {
     await this.options.transaction?.add(this.topic, [partition]);
     const sent: SentBatch[] = [];
-    for (let first = 0; first < records.length; ) {
+    for (let first = 0; first < records.length;) {
       let last = first;
       let bytes = 0;
       while (last < records.length && (last === first || bytes < this.maxBatchBytes)) {

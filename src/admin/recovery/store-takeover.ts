@@ -81,7 +81,7 @@ export async function takeOverStore(admin: Admin, { broker, takeoverToken, later
     alterConfigs(admin, { type: "broker", name: "" }, [{ name: TAKEOVER_CONFIG, value }]);
   await set(takeoverToken);
   try {
-    for (const deadline = admin.runtime.wallMs() + LIMIT_MS; admin.runtime.wallMs() < deadline; ) {
+    for (const deadline = admin.runtime.wallMs() + LIMIT_MS; admin.runtime.wallMs() < deadline;) {
       await admin.runtime.pause(POLL_MS);
       const health = (await fetchHealth(admin, [broker], [])).get(broker);
       if (typeof health !== "object") continue;

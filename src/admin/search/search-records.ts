@@ -72,7 +72,7 @@ export async function searchRecords(
       storageErrors.add(text);
     },
   };
-  for (let topicId: string | undefined; cursors.length > 0 && wantsMore && stop?.() !== true; ) {
+  for (let topicId: string | undefined; cursors.length > 0 && wantsMore && stop?.() !== true;) {
     const result = await searchStep(admin, topic, ports, {
       ...step,
       topicId,

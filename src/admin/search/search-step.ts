@@ -139,7 +139,7 @@ class SearchStep {
       cursor.timestamp = undefined;
     }
     const abortedBatches = new AbortedBatches(aborted, this.batch);
-    for (let at = 0; cursor.next < cursor.end && hasBatch(records, at); ) {
+    for (let at = 0; cursor.next < cursor.end && hasBatch(records, at);) {
       const after = lastOffset(records, at) + 1;
       // An empty batch stands for records that were compacted or given up.
       this.reportGap(cursor, recordCount(records, at) === 0 ? after : baseOffset(records, at));

@@ -176,7 +176,7 @@ async function sendMutation<R extends MutationResult>(
   const isThrottled = ({ errorCode }: R): boolean => errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED;
   const done: R[] = [];
   let deadline = admin.runtime.wallMs() + admin.retryLimitMs;
-  for (let remaining = names; ; ) {
+  for (let remaining = names; ;) {
     const link = await admin.anyWithController();
     const { throttleTimeMs, results } = await send(link, remaining);
     done.push(...results.filter((each) => !isThrottled(each)));

@@ -29,7 +29,7 @@ export function segmentsIn(name: RemotePartition, { batches }: SavedState, ports
   const segments = new RemoteSegments(name);
   const cursor = new RecordCursor(ports.compression);
   for (const batch of checkedBatches(batches, ports.digest, nameOf(name))) {
-    for (cursor.reset(batch, 0); cursor.next(); ) {
+    for (cursor.reset(batch, 0); cursor.next();) {
       const event = decodeSegmentEvent(cursor);
       if (event !== null) segments.apply(event);
     }

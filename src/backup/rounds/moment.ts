@@ -75,7 +75,7 @@ export class Moment extends Backup {
       first = Math.min(first, since);
     }
     const read = async (number: number): Promise<Stored<Round>> => (number === own.number ? own : rounds.read(number));
-    for (let round = first > own.number ? null : await read(first); round !== null; ) {
+    for (let round = first > own.number ? null : await read(first); round !== null;) {
       const { number, logs, parts, pieces, body, hash }: Stored<Round> = round;
       // Only its successor shows that a round belongs to this backup.
       const next: Stored<Round> | null = number < own.number ? await read(number + 1) : null;

@@ -76,7 +76,7 @@ export class Presence {
         : [new Damage(manifestName(chain.base), base === null ? "damaged or missing" : "foreign")];
     if (base !== null && inBase[0]?.object === objectName(base.metadata)) this.unneeded.push(...inBase.splice(0, 1));
     const inRounds: Damage[] = [];
-    for (let from = chain.first; from <= chain.last && inRounds.length < MAX_FOUND; ) {
+    for (let from = chain.first; from <= chain.last && inRounds.length < MAX_FOUND;) {
       const to = Math.min(chain.last + 1, from - (from % ROUNDS_PER_FOLDER) + ROUNDS_PER_FOLDER);
       inRounds.push(...(await this.missingInFolder(chain, from, to)));
       from = to;

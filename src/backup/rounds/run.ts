@@ -135,7 +135,7 @@ class Run {
   private async writeRounds(): Promise<Round> {
     const { writer } = this;
     const { service, intervalMs } = this.options;
-    for (let isRemovalDue = true; ; ) {
+    for (let isRemovalDue = true; ;) {
       // A base is adopted only after a round that began later, and so has all its offsets.
       const [startMs, isLast, fresh] = [service.monotonicMs(), service.isStopping, this.fresh];
       const round = await writer.write(isLast);

@@ -160,7 +160,7 @@ export class Timeline {
     if (span.to <= timeMs) return this.roundOf(span.last, span.to);
     let found = await this.roundOf(span.first, span.from);
     let damage: Damage | null = null;
-    for (let above = span.last; above - found.number > 1; ) {
+    for (let above = span.last; above - found.number > 1;) {
       const middle = Math.floor((found.number + above) / 2);
       const probe = await rounds.find(middle);
       if (probe instanceof Damage) [above, damage] = [middle, probe];

@@ -172,7 +172,7 @@ export class StagedLog {
   read(visit: (batch: Uint8Array) => void): void {
     for (const { base, bytes } of this.state.segments) {
       const path = this.fileOf(base, LOG_SUFFIX);
-      for (let position = 0, size = READ_BYTES; position < bytes; ) {
+      for (let position = 0, size = READ_BYTES; position < bytes;) {
         const from = position;
         const buffer = new Uint8Array(Math.min(size, bytes - position));
         withFile(this.disk, path, (file) => file.readSync(buffer, 0, buffer.length, from));

@@ -50,7 +50,7 @@ export async function followBackup(
   };
   /** The base whose moments cannot be reached until the next survey; 0 if there is none. */
   let brokenBase = 0;
-  for (let surveyedMs = service.monotonicMs(); head.mark === null && !mustEnd(); ) {
+  for (let surveyedMs = service.monotonicMs(); head.mark === null && !mustEnd();) {
     const { number } = head;
     try {
       if (head.round === null)

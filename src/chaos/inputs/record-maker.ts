@@ -84,7 +84,7 @@ export class RecordMaker {
     const laneOf = (id: number): string => `${this.kinds.indexOf(this.kindOf(id))} ${id % PARTITIONS}`;
     const unreached = new Set(this.cycleOf(pattern).filter(isWanted).map(laneOf));
     const records: NewInput[] = [];
-    for (let left = count; left > 0 || unreached.size > 0; ) {
+    for (let left = count; left > 0 || unreached.size > 0;) {
       const record = this.next();
       if (isWanted(record.id) || outputsOf(record.id) === 0) records.push(record);
       if (!isWanted(record.id)) continue;

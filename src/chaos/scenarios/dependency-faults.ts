@@ -209,7 +209,7 @@ async function loseCommitResponse(trial: Trial, proxy: DependencyProxy, store: O
     trial.options.aggregate
       ? !isSameState(stateOf(rows), before)
       : rows.some(({ ids }) => ids.some((id) => fed.has(id)));
-  for (const deadline = awakeMs() + trial.patienceMs; !hasChanged && awakeMs() < deadline; ) {
+  for (const deadline = awakeMs() + trial.patienceMs; !hasChanged && awakeMs() < deadline;) {
     await trial.idle(() => waiting().length > 0, CHANGE_POLL_MS);
     const counts = waiting().map(({ responses }) => [responses, responses.length] as const);
     hasChanged = differs(await store.read(true));

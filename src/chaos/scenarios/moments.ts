@@ -107,7 +107,7 @@ export function noCommitsText({ traffic }: Trial): string {
 /** Waits until the program declares a record handled that has no output, or until `isOver` is true. */
 export async function untilBrokenPromise(trial: Trial, timeoutMs: number, isOver = () => false): Promise<void> {
   const isBroken = (): boolean => trial.brokenPromises().length > 0 || isOver();
-  for (const deadline = awakeMs() + timeoutMs; await trial.until(isBroken, deadline - awakeMs()); ) {
+  for (const deadline = awakeMs() + timeoutMs; await trial.until(isBroken, deadline - awakeMs());) {
     // The output may only have been outdated.
     await trial.refresh(true);
     if (isBroken() || awakeMs() >= deadline) return;

@@ -56,7 +56,7 @@ async function scaleOut(trial: Trial, first: Program): Promise<boolean> {
 async function underLoad(trial: Trial, condition: () => boolean, timeoutMs: number): Promise<void> {
   const { inputs, ledger } = trial;
   const limit = inputs.length + MAX_RECORDS;
-  for (const deadline = awakeMs() + timeoutMs; awakeMs() < deadline; ) {
+  for (const deadline = awakeMs() + timeoutMs; awakeMs() < deadline;) {
     const backlog = inputs.filter((input) => !ledger.isDone(input) && !trial.isPromised(input));
     if (backlog.length < MAX_BACKLOG && inputs.length < limit) await trial.feed(PARTITIONS);
     if (await trial.until(condition, 0)) return;

@@ -15,7 +15,7 @@ export async function* inputOf(...chunks: readonly (string | Uint8Array)[]): Asy
 /** Splits bytes into chunks of random length. */
 export function cut(bytes: Uint8Array, random: SeededRandom, longest = 5): Uint8Array[] {
   const chunks: Uint8Array[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const next = at + 1 + random.below(longest);
     chunks.push(bytes.subarray(at, next));
     at = next;

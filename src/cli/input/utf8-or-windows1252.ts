@@ -43,7 +43,7 @@ export class Utf8OrWindows1252 {
 
   private detectEncoding(lines: Uint8Array): void {
     const isExpected = isAscii(lines) || (this.encoding === "UTF-8" && isUtf8(lines));
-    for (let from = 0; from < lines.length; ) {
+    for (let from = 0; from < lines.length;) {
       const to = endOfLine(lines, from);
       if (!isExpected) this.checkLine(lines.subarray(from, to));
       from = to;

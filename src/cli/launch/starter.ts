@@ -87,7 +87,7 @@ export class Starter {
    */
   private ancestors(): Ancestor[] {
     const found: Ancestor[] = [];
-    for (let pid = this.parent; pid > 0 && found.length < MAX_ANCESTORS; ) {
+    for (let pid = this.parent; pid > 0 && found.length < MAX_ANCESTORS;) {
       const next = readAncestor(pid);
       if (next === null) break;
       found.push(next);

@@ -157,7 +157,7 @@ class EventCollector {
    * `isDone` is also called with null.
    */
   async waitUntil(timeoutMs: number, isDone: (event: ConsoleEvent | null) => boolean): Promise<void> {
-    for (const deadline = performance.now() + timeoutMs; ; ) {
+    for (const deadline = performance.now() + timeoutMs; ;) {
       let done = isDone(null);
       for (let event = this.events.shift(); event !== undefined; event = this.events.shift()) done = isDone(event);
       const left = deadline - performance.now();

@@ -168,7 +168,7 @@ class StoredLog {
       const batches: StoredBatch[] = [];
       const header = new Uint8Array(BATCH_HEADER_BYTES);
       const size = file.size();
-      for (let position = 0; file.readSync(header, 0, header.length, position) === header.length; ) {
+      for (let position = 0; file.readSync(header, 0, header.length, position) === header.length;) {
         const bytes = batchBytes(header, 0);
         if (bytes < BATCH_HEADER_BYTES || position + bytes > size) break;
         batches.push({ first: baseOffset(header, 0), last: lastOffset(header, 0), position, bytes });

@@ -201,7 +201,7 @@ class SnapshotReader {
 
   private addContents(bytes: Uint8Array): void {
     const { contents: lengths } = this.manifest as Manifest;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const last = this.contents.at(-1);
       if (last === undefined || last.length === lengths[this.contents.length - 1]) {
         if (this.contents.length === lengths.length) throw new Error("it contains more data than its header lists");

@@ -158,7 +158,7 @@ export class ShardLoader extends LogRead implements TimerTask {
     const control = isControl(chunk, at);
     record.producerId = isTransactional(chunk, at) ? producerId(chunk, at) : -1;
     record.producerEpoch = isTransactional(chunk, at) ? producerEpoch(chunk, at) : -1;
-    for (let count = 0; cursor.next(); ) {
+    for (let count = 0; cursor.next();) {
       if (cursor.offset < this.startOffset) continue;
       if (++count % RECORDS_PER_CHECK === 0 && this.ports.clock.monotonicMs() >= untilMs) {
         this.startOffset = cursor.offset;

@@ -87,7 +87,7 @@ test("frames are returned complete and in order, however the stream is split", (
     );
     const reader = new FrameReader(5000);
     const read: Buffer[] = [];
-    for (let at = 0; at < stream.length; ) {
+    for (let at = 0; at < stream.length;) {
       const end = Math.min(stream.length, at + 1 + random.below(random.chance(0.5) ? 3 : 300));
       reader.push(Uint8Array.prototype.slice.call(stream, at, end));
       at = end;
@@ -176,7 +176,7 @@ test("`gather` does not change the frames, however the bytes are split", () => {
     for (const frame of frames) bytes.push(0, 0, frame.length >>> 8, frame.length & 255, ...frame);
     const reader = new FrameReader(1000);
     const read: Uint8Array[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const size = 1 + random.below(200);
       const piece = Uint8Array.from(bytes.slice(at, at + size));
       reader.push(piece);

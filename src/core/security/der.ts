@@ -19,7 +19,7 @@ export const DerTag = {
 /** Decodes consecutive values. Throws ProtocolError if they are malformed. */
 export function decodeDerValues(bytes: Uint8Array): DerValue[] {
   const values: DerValue[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const from = at;
     const tag = bytes[at++];
     let length = bytes[at++] ?? -1;

@@ -34,7 +34,7 @@ test("a log with a hung write does not keep other logs' records in memory", () =
   const { waiting } = ports.disk;
   const settleOthers = (): void => {
     ports.loop.endTurn();
-    for (let at = 0; at < waiting.length; ) {
+    for (let at = 0; at < waiting.length;) {
       if (waiting[at].path.startsWith(stalled.directory)) at++;
       else {
         waiting.splice(at, 1)[0].run();

@@ -45,7 +45,7 @@ export function* producersAt(log: Log, end: number): Task<ProducerState> {
   const state = new ProducerState();
   requireHistory(log);
   if (log.guard(() => log.snapshots.load(state, end, log.localLogStartOffset))) requireHistory(log);
-  for (let from = state.endOffset; from < end && log.damage === null; ) {
+  for (let from = state.endOffset; from < end && log.damage === null;) {
     const read = yield* readLocal(log, from, end);
     for (const batches of read.chunks) {
       for (let at = 0; at < batches.length; at += batchBytes(batches, at))

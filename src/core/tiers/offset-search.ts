@@ -87,7 +87,7 @@ export class OffsetSearch {
     const { log } = this;
     let newest = yield* this.searchLocal(OffsetSpec.MAX_TIMESTAMP);
     let remote = -1;
-    for (let offset = log.logStartOffset; offset < log.localLogStartOffset; ) {
+    for (let offset = log.logStartOffset; offset < log.localLogStartOffset;) {
       const { segment, to } = yield* this.reader.spanAt(log, offset);
       remote = Math.max(remote, segment.maxTimestamp);
       offset = Math.max(to, log.logStartOffset);

@@ -25,7 +25,7 @@ export class RemoteRetention {
   advanceStart(mayExpire: boolean): void {
     const { log, segments } = this;
     // An earlier leader may have deleted segments before this replica learned the new start.
-    for (let gap = segments.coveredEnd(log, log.logStartOffset); gap < log.localLogStartOffset; ) {
+    for (let gap = segments.coveredEnd(log, log.logStartOffset); gap < log.localLogStartOffset;) {
       const end = segments.deletedEnd(log, gap);
       if (end === gap) break;
       this.startAt(end, "remote-deleted");

@@ -126,7 +126,7 @@ export class SegmentCopier {
     yield* context.owner.confirm();
     const upload = context.store.upload(segment);
     try {
-      for (let { from } = attempt; builder.position < segment.sizeBytes; ) {
+      for (let { from } = attempt; builder.position < segment.sizeBytes;) {
         const read = yield* readLocal(log, from, end);
         if (read.bytes === 0 || builder.position + read.bytes > segment.sizeBytes)
           throw new TierError(`${attempt.source.path} has changed its size`);

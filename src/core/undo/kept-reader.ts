@@ -113,7 +113,7 @@ export class KeptReader {
       this.cursors.delete(key);
       return new UndoError(`${file.path} on broker ${this.context.replicas.nodeId} ${flaw} at position ${position}`);
     };
-    for (let length = READ_BYTES; next < end && position < file.bytes; ) {
+    for (let length = READ_BYTES; next < end && position < file.bytes;) {
       const bytes = yield* this.load(file.path, position, Math.min(length, file.bytes - position));
       let first = -1;
       let at = 0;

@@ -55,7 +55,7 @@ export class PartitionCopy {
 
   *run(): Task {
     const { log, from, to } = this;
-    for (let offset = from; ; ) {
+    for (let offset = from; ;) {
       yield* this.commit();
       if (log.appendEndOffset >= to) break;
       offset = Math.max(offset, log.appendEndOffset);
@@ -136,9 +136,9 @@ export class PartitionCopy {
       throw new UndoError(message, ErrorCode.KAFKA_STORAGE_ERROR);
     }
     const limit = Math.min(APPEND_BYTES, log.config.segmentBytes);
-    for (let at = 0; at < batches.length; ) {
+    for (let at = 0; at < batches.length;) {
       const group = [batches[at++]];
-      for (let bytes = group[0].length; at < batches.length && (bytes += batches[at].length) <= limit; )
+      for (let bytes = group[0].length; at < batches.length && (bytes += batches[at].length) <= limit;)
         group.push(batches[at++]);
       const before = log.appendEndOffset;
       const { error, message, recordCount: count, bytes } = log.appendRestored(concatBytes(group), this.leaderEpoch);
@@ -164,7 +164,7 @@ export class PartitionCopy {
     const wanted = new Set(open.map((producer) => producer.producerId));
     const markers = new Map<number, Uint8Array>();
     const sources = this.sources.filter(({ to }) => to >= this.to);
-    for (let offset = this.to; wanted.size > 0; ) {
+    for (let offset = this.to; wanted.size > 0;) {
       const read = yield* this.read(sources, offset);
       if (read === null) break;
       for (const batch of batchesIn(read.records)) {

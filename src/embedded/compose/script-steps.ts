@@ -99,7 +99,7 @@ export class ScriptSteps {
         continue;
       }
       const start = at + 1;
-      for (let open = 1; open > 0 && ++at < commands.length; ) open += nesting(commands[at].words);
+      for (let open = 1; open > 0 && ++at < commands.length;) open += nesting(commands[at].words);
       for (const value of values) {
         this.variables[name] = value;
         this.read(commands.slice(start, at));

@@ -149,7 +149,7 @@ function parseJson(text: string): unknown {
     return JSON.parse(text);
   } catch {
     let valid = 0;
-    for (let invalid = text.length + 1; invalid - valid > 1; ) {
+    for (let invalid = text.length + 1; invalid - valid > 1;) {
       const middle = (valid + invalid) >>> 1;
       if (canBeginJson(text.slice(0, middle))) valid = middle;
       else invalid = middle;

@@ -130,14 +130,7 @@ export function movesOf(step: ChapterStep | null): readonly Move[] {
 
 /** The pictures that a chapter can show instead of a partition's replicas. */
 export type PictureKind =
-  | "group"
-  | "queue"
-  | "offsets"
-  | "transactions"
-  | "compaction"
-  | "tiers"
-  | "quorum"
-  | "retries";
+  "group" | "queue" | "offsets" | "transactions" | "compaction" | "tiers" | "quorum" | "retries";
 
 export interface Chapter {
   readonly id: string;

@@ -79,7 +79,7 @@ function offsetStates(batches: Uint8Array, cursor: RecordCursor): string[] {
   const { length } = batches;
   for (let at = 0; at + 12 <= length && at + batchBytes(batches, at) <= length; at += batchBytes(batches, at)) {
     const producer = producerId(batches, at);
-    for (cursor.reset(batches, at); cursor.next(); ) {
+    for (cursor.reset(batches, at); cursor.next();) {
       if (!isControl(batches, at)) {
         records.push({ producer, state: isTransactional(batches, at) ? "open" : "plain" });
         continue;

@@ -53,7 +53,7 @@ export class QueueWorker {
         await alterConfigs(admin, { type: "group", name: topic }, [{ name: OFFSET_RESET, value: "earliest" }]);
         this.renewLater();
       }
-      for (const deadline = admin.runtime.wallMs() + TAKE_TIMEOUT_MS; !this.isStopped; ) {
+      for (const deadline = admin.runtime.wallMs() + TAKE_TIMEOUT_MS; !this.isStopped;) {
         await member.heartbeatIfDue();
         if (member.assigned.length > 0) this.job = await this.fetch();
         if (this.job !== null) break;

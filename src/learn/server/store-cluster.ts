@@ -162,7 +162,7 @@ async function positionIn(recovery: Recovery, subject: Subject): Promise<number 
   let position: number | null = null;
   for (const log of recovery.manifest.logs.filter(({ topic }) => topic === GROUP_COORDINATOR.topic)) {
     await recovery.readRestored(log, (batch) => {
-      for (cursor.reset(batch, 0); cursor.next(); ) {
+      for (cursor.reset(batch, 0); cursor.next();) {
         const { key, value } = cursor;
         if (key === null || value === null || recordTypeOf(key) !== OffsetCommit.type) continue;
         const { group, topic } = decodeRecordKey(OffsetCommit, key);

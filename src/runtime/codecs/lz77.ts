@@ -29,7 +29,7 @@ export type OnMatch = (at: number, length: number, distance: number) => void;
 export function findMatches(input: Uint8Array, from: number, to: number, onMatch: OnMatch): void {
   const table = new Int32Array(1 << HASH_BITS).fill(-1);
   let misses = 0;
-  for (let at = from; at < to - MATCH_MARGIN; ) {
+  for (let at = from; at < to - MATCH_MARGIN;) {
     const word = wordAt(input, at);
     const slot = hashSlot(word);
     const before = table[slot];
@@ -54,7 +54,7 @@ export function findMatches(input: Uint8Array, from: number, to: number, onMatch
 export function findLongestMatches(input: Uint8Array, from: number, to: number, tries: number, onMatch: OnMatch): void {
   const search = new ChainSearch(input, from, to, tries);
   const last = to - MATCH_MARGIN - 1;
-  for (let at = from; at <= last; ) {
+  for (let at = from; at <= last;) {
     let length = search.longestAt(at);
     if (length < MIN_MATCH_BYTES) {
       at++;

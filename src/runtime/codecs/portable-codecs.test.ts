@@ -41,7 +41,7 @@ const SEEDS = 150;
 function sample(random: SeededRandom): Buffer {
   const length = random.below(2) === 0 ? random.below(40) : random.below(200_000);
   const bytes = Buffer.alloc(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const count = Math.min(length - at, 1 + random.below(random.below(3) === 0 ? 5000 : 80));
     const kind = random.below(3);
     if (kind === 0) bytes.fill(random.below(256), at, at + count);

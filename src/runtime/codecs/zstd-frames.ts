@@ -67,7 +67,7 @@ export function narrowWindows(frames: Uint8Array, maxBytes: number): void {
 
 function* framesIn(frames: Uint8Array): Iterable<Frame> {
   const view = new DataView(frames.buffer, frames.byteOffset, frames.byteLength);
-  for (let at = 0; at + FRAME_HEADER_BYTES <= frames.length; ) {
+  for (let at = 0; at + FRAME_HEADER_BYTES <= frames.length;) {
     const magic = view.getUint32(at, true);
     if (magic >>> 4 === SKIPPABLE_MAGIC >>> 4) {
       at += 8 + view.getUint32(at + 4, true);

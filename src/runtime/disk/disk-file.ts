@@ -74,7 +74,7 @@ export class NodeFile implements DiskFile {
   writeSync(bytes: Uint8Array, position: number): void {
     this.requireOpen();
     withDiskErrors(this.path, () => {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         at += fs.writeSync(this.fd, bytes, at, bytes.length - at, position + at);
       }
     });

@@ -118,7 +118,7 @@ export class NodeDisk implements Disk {
     withDiskErrors(path, () => {
       const fd = this.descriptors.open(() => fs.openSync(temporary, "w"), this.closeIdleFile);
       try {
-        for (let at = 0; at < bytes.length; ) at += fs.writeSync(fd, bytes, at, bytes.length - at, at);
+        for (let at = 0; at < bytes.length;) at += fs.writeSync(fd, bytes, at, bytes.length - at, at);
         if (needsSync) fs.fdatasyncSync(fd);
       } finally {
         fs.closeSync(fd);

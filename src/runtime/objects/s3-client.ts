@@ -144,7 +144,7 @@ export class S3Client {
     const found = new Map<string, ListedObject>();
     const maxKeys = Math.min(limit, PAGE_KEYS);
     const requested = new Set<string>();
-    for (let from: Record<string, string> = { "list-type": "2" }; ; ) {
+    for (let from: Record<string, string> = { "list-type": "2" }; ;) {
       const query = { ...from, "max-keys": String(maxKeys), prefix };
       const page = await this.call({ method: "GET", key: "", query }, readPage);
       const invalid = (response: string): S3Error => protocolError(`GET ${this.settings.bucketUrl}/`, response);

@@ -35,7 +35,7 @@ export class S3Upload {
   async write(bytes: Uint8Array): Promise<void> {
     this.written += bytes.length;
     if (this.written > this.sizeBytes) throw this.wrongSize();
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.buffered === PART_BYTES) await this.sendPart();
       const taken = bytes.subarray(at, at + PART_BYTES - this.buffered);
       this.buffer.set(taken, this.buffered);

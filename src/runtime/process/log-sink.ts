@@ -74,7 +74,7 @@ export class LogSink {
 
   private writeAllSync(bytes: Buffer): void {
     let waitedMs = 0;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       try {
         at += fs.writeSync(this.fd, bytes, at);
         waitedMs = 0;

@@ -65,7 +65,7 @@ export function fromDescriptor(
 /** Applies the limits before the library builds its objects. A nested message stands for three tokens. */
 function countParts(type: DescMessage, bytes: Uint8Array, parts: PartCount, depth: number): void {
   checkNesting(depth);
-  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
     const [number, wireType] = reader.tag();
     const inner = type.fields.find((field) => field.number === number)?.message;
     parts.add(inner === undefined ? 1 : 3);

@@ -45,7 +45,7 @@ export class OptionReader {
     checkNesting(depth);
     const { byNumber, extensions } = this.layouts.of(type);
     const found = new Map<FieldLayout, Uint8Array[]>();
-    for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+    for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
       const [number, wireType] = reader.tag();
       const field = byNumber.get(number) ?? extensions.get(number);
       const isPacked = field !== undefined && wireType === WireType.LengthDelimited && isPackable(field.wireType);

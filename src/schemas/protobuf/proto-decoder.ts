@@ -179,7 +179,7 @@ class ProtoDecoder {
     if (!isMessage(target)) {
       if (wireType === field.wireType) store(readSimple(target, reader));
       else if (kind === "list" && isDelimited && isPackable(field.wireType))
-        for (const packed = new BinaryReader(reader.bytes()); packed.pos < packed.len; )
+        for (const packed = new BinaryReader(reader.bytes()); packed.pos < packed.len;)
           store(readSimple(target, packed));
       else throw wrongWireType(field, wireType);
     } else if (kind === "map" && isDelimited) {

@@ -32,7 +32,7 @@ export class ProtoTokens {
     const { text, current } = this;
     this.parts.add();
     this.at += current.length;
-    for (SKIPPED.lastIndex = this.at; SKIPPED.test(text); ) this.at = SKIPPED.lastIndex;
+    for (SKIPPED.lastIndex = this.at; SKIPPED.test(text);) this.at = SKIPPED.lastIndex;
     TOKEN.lastIndex = this.at;
     this.current = TOKEN.exec(text)?.[0] ?? "";
     if (text.startsWith("/*", this.at)) throw this.unexpected("a comment that ends");

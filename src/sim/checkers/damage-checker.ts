@@ -100,7 +100,7 @@ export class DamageChecker {
     const stored = new Map(this.intactBatches(checker, [log.directory]).map((batch) => [batch.base, batch]));
     const shadow = checker.shadow(this.node.id);
     const batches: ShadowBatch[] = [];
-    for (let offset = log.localLogStartOffset; offset < log.logEndOffset; ) {
+    for (let offset = log.localLogStartOffset; offset < log.logEndOffset;) {
       // A hole may hold intact batches of an earlier version of the log.
       const isInHole = log.holes.all.some(({ from, to }) => from <= offset && offset < to);
       const batch = (isInHole ? null : stored.get(offset)) ?? shadow.find(offset) ?? checker.truth.find(offset);

@@ -65,7 +65,7 @@ export function intactBatchesIn(files: readonly Inode[], keepsContent = false): 
   const batches: ShadowBatch[] = [];
   for (const inode of files) {
     const bytes = inode.contents();
-    for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+    for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
       const end = at + 12 + readInt32(bytes, at + 8);
       const isPlausible = bytes[at + 16] === 2 && end >= at + HEADER_BYTES && end <= bytes.length;
       if (isPlausible && readInt32(bytes, at + 17) >>> 0 === crc32c(bytes, at + 21, end)) {

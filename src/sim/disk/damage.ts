@@ -21,7 +21,7 @@ export interface BatchPlace {
 /** Returns the places of the batches in a segment file, up to the first one with a bad length. */
 export function batchPlaces(bytes: Uint8Array): BatchPlace[] {
   const places: BatchPlace[] = [];
-  for (let position = 0; position + BATCH_HEADER_BYTES <= bytes.length; ) {
+  for (let position = 0; position + BATCH_HEADER_BYTES <= bytes.length;) {
     const size = 12 + readInt32(bytes, position + 8);
     if (size < BATCH_HEADER_BYTES || position + size > bytes.length) break;
     places.push({ position, size, baseOffset: readInt64(bytes, position) });

@@ -27,7 +27,7 @@ export function* readInFull(client: TaskClient, topic: string, partition: number
   const end = yield* listOffset(client, topic, partition, LATEST);
   let read: FullRead = { start: 0, committed: [], aborted: [] };
   let broker = -1;
-  for (let fetchOffset = 0; fetchOffset < end; ) {
+  for (let fetchOffset = 0; fetchOffset < end;) {
     if (broker < 0) {
       const { leaderId, isrNodes } = yield* client.until(() => client.describe(topic, partition));
       broker = member === undefined ? leaderId : (isrNodes[member] ?? leaderId);

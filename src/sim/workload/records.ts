@@ -72,7 +72,7 @@ export function writeBatch(plan: BatchPlan): Uint8Array {
 /** Returns the complete batches in `bytes`. */
 export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   const batches: Uint8Array[] = [];
-  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
     const end = at + 12 + readInt32(bytes, at + 8);
     if (end > bytes.length) break;
     batches.push(bytes.subarray(at, end));

@@ -76,7 +76,7 @@ export class History {
     const cursor = new RecordCursor(this.ports.compression);
     const batches: string[] = [];
     const offsets = new Set<number>();
-    for (let fetchOffset = from; ; ) {
+    for (let fetchOffset = from; ;) {
       const topics = [{ topic: this.topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }] }];
       const request = { topics, minBytes: 1, wantsEmptyBatches: true };
       const [{ errorCode, records }] = (await link.call(Apis.Fetch, request, LIMIT_MS, 12)).responses[0].partitions;

@@ -41,7 +41,7 @@ class Records {
   add(batch: Uint8Array): void {
     const { cursor, open } = this;
     const producer = producerId(batch, 0);
-    for (cursor.reset(batch, 0); cursor.next(); ) {
+    for (cursor.reset(batch, 0); cursor.next();) {
       const { offset, key, value } = cursor;
       if (isControl(batch, 0)) {
         const state = parseControlType(key) === ControlType.COMMIT ? "committed" : "aborted";
@@ -63,7 +63,7 @@ export async function contentsOfBackup(backup: Backup): Promise<Contents> {
   const cursor = new RecordCursor(SIM_CODECS.compression);
   const [logs, positions]: [FoundLog[], FoundPosition[]] = [[], []];
   const addPositions = (batch: Uint8Array): void => {
-    for (cursor.reset(batch, 0); cursor.next(); ) {
+    for (cursor.reset(batch, 0); cursor.next();) {
       const { key, value } = cursor;
       if (key === null || value === null || recordTypeOf(key) !== OffsetCommit.type) continue;
       const { offset, metadata: tag } = decodeRecordValue(OffsetCommit, value).value;

@@ -74,7 +74,7 @@ export class World {
     this.watch(script(this.launch("operator")).then(() => (isDone = true)));
     for (await setImmediate(); errors.length === 0 && !isDone; await setImmediate()) {
       // Promises settle only between the events, so each event of a program is followed by a turn of the real loop.
-      for (let isProgram = false; !isProgram; ) {
+      for (let isProgram = false; !isProgram;) {
         isProgram = this.programProcesses.has(simulation.queue.peek()?.process ?? null);
         if (!simulation.step() || this.cluster.nowMs > limitMs) throw new Violation("The last step has not ended.");
       }

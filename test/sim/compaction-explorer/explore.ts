@@ -54,7 +54,7 @@ export function explore(search: Search, rules: Rules, wanted = /./): Outcome {
   const [steps, check] = [new Steps(search, rules), checkerFor(search)];
   const first = firstWorld(search);
   const seen = new Set([keyOf(first)]);
-  for (let level = [{ world: first, path: search.history.join(" ") }]; level.length > 0; ) {
+  for (let level = [{ world: first, path: search.history.join(" ") }]; level.length > 0;) {
     const visiting = level;
     level = [];
     for (const { world, path } of visiting) {

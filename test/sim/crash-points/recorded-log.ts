@@ -164,7 +164,7 @@ export class RecordedLog {
   read(): Map<number, string> {
     const records = new Map<number, string>();
     const log = this.manager.log("t", 0);
-    for (let offset = log?.logStartOffset ?? 0; log !== undefined && offset < log.appendEndOffset; ) {
+    for (let offset = log?.logStartOffset ?? 0; log !== undefined && offset < log.appendEndOffset;) {
       const read = new TestRead(offset);
       this.run(() => {
         read.isDone ||= log.read(read);

@@ -183,7 +183,7 @@ export class Reader {
       body: { replicaId: -1, topics: [{ name: topic, partitions: [{ partitionIndex: 0, timestamp: -1 }] }] },
       errorOf: (response) => response.topics[0].partitions[0].errorCode,
     });
-    for (let position = from; position < topics[0].partitions[0].offset; ) {
+    for (let position = from; position < topics[0].partitions[0].offset;) {
       position = this.supervisor.eventually(`node ${this.id} serves ${topic} beyond offset ${position}`, () => {
         const next = this.fetch(topic, position, isCommitted, records);
         this.supervisor.obstacle = `no progress with ${isCommitted ? "read_committed" : "read_uncommitted"}`;
@@ -216,7 +216,7 @@ export class Reader {
         `the CRC after offset ${next} of ${topic}`,
       );
       if (!aborted.has(batch, 0) && !isControl(batch, 0)) {
-        for (cursor.reset(batch, 0); cursor.next(); ) {
+        for (cursor.reset(batch, 0); cursor.next();) {
           if (cursor.offset >= next) into.set(cursor.offset, `${text(cursor.key)}=${text(cursor.value)}`);
         }
       }

@@ -17,11 +17,7 @@ export const BROKERS: readonly number[] = [1, 2, 3];
 
 /** A broker's latest heartbeat: none yet, one of Apache Kafka, one without a report, or its report. A broker may also be unregistered. */
 export type Evidence =
-  | "expected"
-  | "never"
-  | "none"
-  | "unregistered"
-  | Omit<ReplicaReport, "topicId" | "partition" | "directoryId">;
+  "expected" | "never" | "none" | "unregistered" | Omit<ReplicaReport, "topicId" | "partition" | "directoryId">;
 
 export type Request =
   | { readonly kind: "fence"; readonly ids: readonly number[] }

@@ -153,7 +153,7 @@ export class World {
 
   /** Delivers all requests of the brokers that are not delayed. */
   settle(): void {
-    for (let before: Metadata | null = null; before !== this.metadata; ) {
+    for (let before: Metadata | null = null; before !== this.metadata;) {
       before = this.metadata;
       for (const id of BROKERS) {
         const { stop, isDelayed, lostEnd, minIsr } = this.replica(id);

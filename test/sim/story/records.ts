@@ -128,7 +128,7 @@ export function read(this: StoryCluster, from = 0, options?: FetchOptions): { va
 /** Reads with `read_committed` up to the high watermark, or to the first open transaction. */
 export function readCommitted(this: StoryCluster, from = 0, options?: FetchOptions): ReadRecord[] {
   const found: ReadRecord[] = [];
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     const result = this.fetch(offset, { isolationLevel: 1, minBytes: 0, partitionMaxBytes: 1_000_000, ...options });
     assert.equal(result.errorCode, 0);
     if (offset >= result.lastStableOffset) return found;

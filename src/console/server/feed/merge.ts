@@ -113,7 +113,7 @@ export async function mergeForward<T extends Mergeable>(
     return true;
   };
   const merged: T[] = [];
-  for (let bytes = 0; merged.length < limits.records && bytes < limits.bytes; ) {
+  for (let bytes = 0; merged.length < limits.records && bytes < limits.bytes;) {
     await fillCursors({ cursors, needsRecords, nextRequest, accept }, read);
     const first = bestCursor(cursors, ({ waiting }) => waiting[0], isBefore);
     if (first === null) break;
@@ -170,7 +170,7 @@ export async function mergeBackward<T extends Mergeable>(
     return true;
   };
   const merged: T[] = [];
-  for (let bytes = 0; merged.length < limits.records && bytes < limits.bytes; ) {
+  for (let bytes = 0; merged.length < limits.records && bytes < limits.bytes;) {
     await fillCursors({ cursors, needsRecords, nextRequest, accept }, read);
     const last = bestCursor(cursors, (cursor) => readyOf(cursor).at(-1), isAfter);
     if (last === null) break;
@@ -201,7 +201,7 @@ async function fillCursors<T>(
   { cursors, needsRecords, nextRequest, accept }: CursorAccess<T>,
   read: ReadRound<T>,
 ): Promise<void> {
-  for (let empty = 0; ; ) {
+  for (let empty = 0; ;) {
     const toRead = cursors.filter(needsRecords);
     if (toRead.length === 0) return;
     if (empty === MAX_EMPTY_ROUNDS) {

@@ -58,7 +58,7 @@ async function readSection(end: number, first: number, read: ReadSlice, maxBytes
   let records: Message[] = [];
   let bytes = 0;
   let from = first;
-  for (let at = first; ; ) {
+  for (let at = first; ;) {
     const last = await read(at);
     const found = last.records.filter(({ offset }) => offset < end);
     records.push(...found);

@@ -13,7 +13,7 @@ export async function resendInSteps(
 ): Promise<{ report: ResendReport; ranges: OffsetRanges }> {
   const report = emptyReport();
   let first: OffsetRanges | undefined;
-  for (let { ranges } = request; ; ) {
+  for (let { ranges } = request; ;) {
     const step: ResendStep = await command("/api/dead-letters/resend", { ...request, ranges });
     addReport(report, step.report);
     first ??= step.ranges;

@@ -11,8 +11,7 @@ export interface FilterTask {
 }
 
 type FilterResult =
-  | { readonly id: number; readonly matches: readonly boolean[] }
-  | { readonly id: number; readonly error: string };
+  { readonly id: number; readonly matches: readonly boolean[] } | { readonly id: number; readonly error: string };
 
 /** The worker sends "loaded" once, and then a result for each task. */
 export type FilterMessage = "loaded" | FilterResult;

@@ -26,7 +26,7 @@ export function textLines(text: string): Lines {
   // Search for the next line break only after passing the previous one, because a text may run for
   // megabytes without a line break.
   let newline = text.indexOf("\n");
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     if (newline >= 0 && newline < at) newline = text.indexOf("\n", at);
     at = newline >= 0 && newline - at < LINE_CHARS ? newline + 1 : at + LINE_CHARS;
     if (at >= text.length) break;

@@ -67,7 +67,7 @@ export function parseJaasFile(
     if (tokens[at].kind === "sign" || !isSign(tokens[at + 1], "{")) return form;
     if (sections.has(section)) return `it has the section ${section} twice`;
     const entries: JaasEntry[] = [];
-    for (at += 2; !isSign(tokens[at], "}"); ) {
+    for (at += 2; !isSign(tokens[at], "}");) {
       const parsed = tokens[at].kind === "end" ? "it must end with };" : parseModule(tokens, at);
       if (typeof parsed === "string") return `section ${section}: ${parsed}`;
       const module = moduleNamed(tokens[at]);
@@ -144,7 +144,7 @@ export function quoteJaasValue(text: string): string {
 /** Splits the text into tokens. If it contains an invalid character, returns the number of its line. */
 function tokenize(line: string): Token[] | number {
   const tokens: Token[] = [];
-  for (TOKEN.lastIndex = 0; ; ) {
+  for (TOKEN.lastIndex = 0; ;) {
     const start = TOKEN.lastIndex;
     const match = TOKEN.exec(line);
     if (match === null) return (line.slice(0, start) + BLANK.exec(line.slice(start))?.[0]).split(/\r\n?|\n/).length;

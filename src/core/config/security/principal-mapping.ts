@@ -23,7 +23,7 @@ export class PrincipalMapping {
   /** Parses the rules. If one is invalid, returns the reason. */
   static parse(text: string): PrincipalMapping | string {
     const rules: MappingRule[] = [];
-    for (RULE.lastIndex = 0; RULE.lastIndex < text.length; ) {
+    for (RULE.lastIndex = 0; RULE.lastIndex < text.length;) {
       const match = RULE.exec(text);
       if (match === null) return FORM;
       // DEFAULT matches every subject and returns it unchanged.

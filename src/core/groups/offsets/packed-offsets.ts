@@ -95,7 +95,7 @@ export class PackedOffsets implements ByPartition<CommittedOffset> {
   /** Returns the index of a partition, or else the bitwise complement of the index that it would have. */
   private search(partition: number): number {
     let low = 0;
-    for (let high = this.size; low < high; ) {
+    for (let high = this.size; low < high;) {
       const middle = (low + high) >>> 1;
       const found = this.numbers[middle * NUMBERS];
       if (found === partition) return middle;

@@ -130,7 +130,7 @@ function gzipBytes(b: Uint8Array): number {
 
 function javaSnappyBytes(b: Uint8Array): number {
   let total = 0;
-  for (let at = 16; at + 4 < b.length; ) {
+  for (let at = 16; at + 4 < b.length;) {
     const length = readInt32(b, at);
     if (length <= 0) break;
     total += snappyBlockBytes(b.subarray(at + 4, at + 4 + length));
@@ -151,7 +151,7 @@ function zstdBlocksBytes(b: Uint8Array): number {
   const dictionaryBytes = [0, 1, 2, 4][b[4] & 3];
   let total = 0;
   // A frame header without the content size always has a window descriptor, which is one byte.
-  for (let at = 6 + dictionaryBytes; at + 3 <= b.length; ) {
+  for (let at = 6 + dictionaryBytes; at + 3 <= b.length;) {
     const header = b[at] | (b[at + 1] << 8) | (b[at + 2] << 16);
     const size = header >> 3;
     const kind = (header >> 1) & 3;

@@ -72,7 +72,7 @@ export class DirectoryMove {
 
   private *steps(): Task {
     const { future, throttle, owner } = this;
-    for (let pauseMs = MIN_PAUSE_MS; this.mayRun; ) {
+    for (let pauseMs = MIN_PAUSE_MS; this.mayRun;) {
       const isCopied = yield* future.pass(throttle.pace);
       if (!isCopied || future.missingBytes > throttle.finalBytes) {
         this.setWantsTarget(false);

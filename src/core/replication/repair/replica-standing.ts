@@ -22,14 +22,7 @@ export interface ReplicaFacts {
 }
 
 export type ReplicaStanding =
-  | "offline"
-  | "loaded"
-  | "outdated"
-  | "catching-up"
-  | "unmounted"
-  | "missing"
-  | "abandoned"
-  | "new";
+  "offline" | "loaded" | "outdated" | "catching-up" | "unmounted" | "missing" | "abandoned" | "new";
 
 /** Standings with their conditions. The first one that applies counts. */
 type Cases = readonly (readonly [ReplicaStanding, (facts: ReplicaFacts) => boolean])[];

@@ -16,7 +16,7 @@ export class ResponseSplitter {
   private isLogin = false;
 
   push(bytes: Uint8Array, onLogin: (bytes: Uint8Array) => void, onOther: (bytes: Uint8Array) => void): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       let part: Uint8Array;
       if (this.remainingBytes > 0) {
         part = bytes.subarray(at, at + this.remainingBytes);

@@ -176,7 +176,7 @@ export class GroupWatch implements TimerTask {
   onTimer(): void {
     const { nowMs, isFull } = this;
     this.round ??= { beganMs: nowMs, groups: this.groups.values() };
-    for (let work = 0; work < SLICE; ) {
+    for (let work = 0; work < SLICE;) {
       const { done, value: group } = this.round.groups.next();
       if (done) {
         const restMs = Math.max(SLICE_PAUSE_MS, this.round.beganMs + ROUND_MS - nowMs);

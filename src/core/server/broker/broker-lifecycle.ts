@@ -33,13 +33,7 @@ const REGISTRATION_RETRY_MS = 50;
  * | leaving | the broker leads no partitions | gone |
  */
 export type LifecycleState =
-  | "registering"
-  | "catching-up"
-  | "recovering"
-  | "unfencing"
-  | "running"
-  | "leaving"
-  | "gone";
+  "registering" | "catching-up" | "recovering" | "unfencing" | "running" | "leaving" | "gone";
 
 export interface LifecycleHost {
   readonly clusterId: string;

@@ -109,7 +109,7 @@ class Message {
   }
 
   private *values(field: number, wireType: number): Generator<Message> {
-    for (let at = this.start; at < this.end; ) {
+    for (let at = this.start; at < this.end;) {
       if (this.source.readsLeft-- === 0) throw new TooManyFieldsError();
       let start = this.varintEnd(at);
       const tag = this.unsigned(at, start);

@@ -66,7 +66,7 @@ function contents(opened: OpenedLog): string {
   const { ports, log } = opened;
   const cursor = new RecordCursor(ports.compression);
   const found: string[] = [];
-  for (let at = log.logStartOffset; at < log.appendEndOffset; ) {
+  for (let at = log.logStartOffset; at < log.appendEndOffset;) {
     const read = readNow(ports, log, at);
     assert.equal(read.error, 0);
     if (read.bytes === 0) break;

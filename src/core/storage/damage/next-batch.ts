@@ -47,7 +47,7 @@ export function findNextBatch(context: LogContext, segment: Segment, search: Bat
     const found = intactBatchAt(context, segment, position + size, search);
     if (found !== null) return found;
   }
-  for (let from = position + 1; limit - from >= BATCH_HEADER_BYTES; ) {
+  for (let from = position + 1; limit - from >= BATCH_HEADER_BYTES;) {
     const last = read(from) - BATCH_HEADER_BYTES;
     if (last < 0) return null;
     for (let magic = window.indexOf(2, MAGIC_AT); magic >= 0; magic = window.indexOf(2, magic + 1)) {

@@ -163,7 +163,7 @@ export class SegmentRepair {
   /** A start accepts a gap at the end of a segment only below the recovery point, which the swap then saves. */
   private *passRecoveryPoint(): Task {
     const { log, segment } = this;
-    for (hastenRecoveryPoint(log); log.checkpoint.recoveryPoint < log.segments.endOffsetOf(segment); ) {
+    for (hastenRecoveryPoint(log); log.checkpoint.recoveryPoint < log.segments.endOffsetOf(segment);) {
       yield* this.nextTurn(RECOVERY_POINT_POLL_MS);
       hastenRecoveryPoint(log);
     }
@@ -181,7 +181,7 @@ export class SegmentRepair {
     const limit = Math.max(log.offsets.gaps.end, segment.baseOffset + 1);
     const segments = log.segments.all.slice(0, -1).filter(({ baseOffset }) => baseOffset < limit);
     for (const [from, to] of segments.map((each) => [each.baseOffset, log.segments.endOffsetOf(each)])) {
-      for (let offset = from, bytes = 0; offset < to; ) {
+      for (let offset = from, bytes = 0; offset < to;) {
         const { batches, nextOffset, isMissing } = yield* this.fetch(offset, to, true);
         bytes += batches.length;
         if (isMissing === true || bytes > MAX_SEGMENT_BYTES) return [];
@@ -239,7 +239,7 @@ export class SegmentRepair {
   }
 
   private *copy(rewrite: SegmentRewrite, { position, end }: IntactRun): Task {
-    for (let at = position; at < end; ) {
+    for (let at = position; at < end;) {
       let bytes = this.read(at, Math.min(COPY_BYTES, end - at));
       let length = 0;
       while (length + BATCH_HEADER_BYTES <= bytes.length) {
@@ -266,7 +266,7 @@ export class SegmentRepair {
 
   private *fill(rewrite: SegmentRewrite, hole: Pick<LogHole, "from" | "to">, isOptional = false): Task {
     const { log } = this;
-    for (let offset = hole.from; offset < hole.to; ) {
+    for (let offset = hole.from; offset < hole.to;) {
       const filling = yield* this.fetch(offset, hole.to, isOptional);
       const { batches, nextOffset, state, isLost, isCorrected, isMissing } = filling;
       if (isMissing === true) throw new RepairEnded();

@@ -67,7 +67,7 @@ export class RetentionSchedule implements TimerTask {
       this.queue = [...this.logs()];
       this.context.retained.applyRules();
     }
-    for (let removed = 0; removed < SEGMENTS_PER_TURN && ports.clock.monotonicMs() <= now + config.loadSliceMs; ) {
+    for (let removed = 0; removed < SEGMENTS_PER_TURN && ports.clock.monotonicMs() <= now + config.loadSliceMs;) {
       const log = this.queue.pop();
       if (log === undefined) break;
       const before = log.segments.all.length;

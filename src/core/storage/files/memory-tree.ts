@@ -54,7 +54,7 @@ export class FileBytes implements FileNode {
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
     this.reserve(end);
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const at = position + from;
       const inBlock = at % BLOCK_BYTES;
       const count = Math.min(bytes.length - from, BLOCK_BYTES - inBlock);
@@ -66,7 +66,7 @@ export class FileBytes implements FileNode {
 
   read(into: Uint8Array, at: number, length: number, position: number): number {
     const total = Math.max(0, Math.min(length, this.length - position));
-    for (let done = 0; done < total; ) {
+    for (let done = 0; done < total;) {
       const from = position + done;
       const inBlock = from % BLOCK_BYTES;
       const count = Math.min(total - done, BLOCK_BYTES - inBlock);

@@ -61,7 +61,7 @@ export class IndexOutline {
     const { entryBytes, entriesPerPage } = this;
     const total = bytes.length / entryBytes;
     this.reserve(this.count + total);
-    for (let entry = 0; entry < total; ) {
+    for (let entry = 0; entry < total;) {
       const at = 3 * Math.floor(this.count / entriesPerPage);
       const used = this.count % entriesPerPage;
       if (used === 0) {

@@ -69,7 +69,7 @@ export class TransactionIndex extends IndexFile {
     const bytes = this.load();
     // The entries are in the order of their markers.
     let start = 0;
-    for (let end = this.count; start < end; ) {
+    for (let end = this.count; start < end;) {
       const middle = (start + end) >>> 1;
       if (readInt64(bytes, middle * 34 + 18) < from) start = middle + 1;
       else end = middle;

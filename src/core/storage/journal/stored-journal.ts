@@ -108,7 +108,7 @@ export class StoredJournal {
   }
 
   private addEntries(file: DiskFile, position: number, frame: Uint8Array): void {
-    for (let at = FRAME_HEADER_BYTES; at < frame.length; ) {
+    for (let at = FRAME_HEADER_BYTES; at < frame.length;) {
       const { topicId, partition, previous, length } = readEntryHeader(frame, at);
       at += ENTRY_HEADER_BYTES;
       const piece = { file, position: position + at, length, previous };
@@ -175,7 +175,7 @@ interface PlacedEnd {
 
 function batchEnds(batches: Uint8Array): PlacedEnd[] {
   const ends: PlacedEnd[] = [];
-  for (let at = 0; at < batches.length; ) {
+  for (let at = 0; at < batches.length;) {
     const end = { offset: lastOffset(batches, at) + 1, epoch: partitionLeaderEpoch(batches, at) };
     at += batchBytes(batches, at);
     ends.push({ at, end });

@@ -28,7 +28,7 @@ export function* firstIncomplete(log: Log, from: number, to: number): Generator<
 function* hasBatches(log: Log, segment: Segment, from: number, to: number): Generator<void, boolean> {
   const position = Math.max(0, segment.offsetIndex.positionFor(from - 1));
   const placement = new BatchPlacement(log, segment, position === 0 ? segment.baseOffset : -1);
-  for (let start = position; ; ) {
+  for (let start = position; ;) {
     // Others may use the scan's buffer between two steps.
     const scan = new SegmentScan(log.context, segment, start, segment.writtenBytes);
     while (scan.nextPosition < start + STEP_BYTES) {

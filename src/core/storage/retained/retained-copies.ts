@@ -175,7 +175,7 @@ export class RetainedCopies {
 
   private free(copies: readonly StoredCopy[], bytes: number, space: CopyFacts["space"]): void {
     const queue = copies.filter((copy) => copy.bytes > 0 && this.fateOf(copy, false, space) !== "stays").sort(byWorth);
-    for (let missing = bytes; missing > 0 && queue.length > 0; ) {
+    for (let missing = bytes; missing > 0 && queue.length > 0;) {
       const copy = queue.shift() as StoredCopy;
       const parts = copy.kind === "deleted" ? [] : copy.segments;
       const end = parts.reduce((lowest, { to }) => Math.min(lowest, to), copy.toOffset);

@@ -95,7 +95,7 @@ export class SetAsideFolder {
     try {
       const length = Math.max(0, source.size() - position);
       const buffer = new Uint8Array(Math.min(COPY_BYTES, length));
-      for (let at = 0; at < length && !isCancelled(); ) {
+      for (let at = 0; at < length && !isCancelled();) {
         const count = yield* wait<DiskError | number>((resume) =>
           source.read(position + at, buffer, { onDiskRead: (error, bytes) => resume(error ?? bytes) }),
         );

@@ -71,7 +71,7 @@ export class InternalLog {
   private *read(from: number, to: number, visit: (batch: Uint8Array) => void): Task {
     const { log } = this;
     const { truncations } = log;
-    for (let offset = from; offset < to; ) {
+    for (let offset = from; offset < to;) {
       const read = yield* readLocal(log, offset, to);
       for (const chunk of read.chunks)
         for (let at = 0; at < chunk.length; at += batchBytes(chunk, at))

@@ -34,7 +34,7 @@ export class Positions {
   replay(batch: Uint8Array): void {
     const { cursor, offsets } = this;
     const producer = isTransactional(batch, 0) ? producerId(batch, 0) : -1;
-    for (cursor.reset(batch, 0); cursor.next(); ) {
+    for (cursor.reset(batch, 0); cursor.next();) {
       const { key, value, offset } = cursor;
       if (key === null) continue;
       if (isControl(batch, 0)) {

@@ -29,7 +29,7 @@ export class SharePositions {
     // WriteTxnMarkers can name any topic, and a marker's key begins like that of a snapshot.
     if (isControl(batch, 0)) return;
     const { cursor, states } = this;
-    for (cursor.reset(batch, 0); cursor.next(); ) {
+    for (cursor.reset(batch, 0); cursor.next();) {
       const { key: keyBytes, value } = cursor;
       const type = keyBytes === null ? -1 : recordTypeOf(keyBytes);
       if (keyBytes === null || (type !== ShareSnapshot.type && type !== ShareUpdate.type)) continue;

@@ -19,7 +19,7 @@ export function finishedIn(name: RemotePartition, { batches }: SavedState, codec
   const segments = new RemoteSegments(name);
   const cursor = new RecordCursor(codecs.compression);
   for (let at = 0; at < batches.length; at += batchBytes(batches, at)) {
-    for (cursor.reset(batches, at); cursor.next(); ) {
+    for (cursor.reset(batches, at); cursor.next();) {
       const event = decodeSegmentEvent(cursor);
       if (event !== null) segments.apply(event);
     }

@@ -82,7 +82,7 @@ export class FlowWorld {
 
   advance(ticks: number): void {
     const { simulation, brokers } = this.cluster;
-    for (const end = Math.min(this.tick + ticks, MAX_TICKS); this.tick < end; ) {
+    for (const end = Math.min(this.tick + ticks, MAX_TICKS); this.tick < end;) {
       const message = this.ledger.nextTick();
       if (message !== undefined) this.writers[message.partition].queue.push(message);
       for (const writer of this.writers) simulation.runAs(this.producer, () => writer.poll());

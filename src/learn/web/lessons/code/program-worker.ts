@@ -182,7 +182,7 @@ async function deliverMessages(
   each: EachMessage,
   line: number,
 ): Promise<void> {
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     const value = await sendRequest<string | null>({ do: "read", topic, group, offset }, line);
     if (value === null) {
       reportEndIfFinished();
