@@ -6,5 +6,5 @@ const CLIENTS = ["kafkajs@2.2.4", "@platformatic/kafka@2.20.0", "reflect-metadat
 
 /** Returns a `node_modules` with the test runners and clients that the guides' TypeScript examples import. */
 export async function typeScriptTools(): Promise<string> {
-  return join(await npmPackage("vitest@5.1.2", "jest@30.5.2", "@types/node@20", ...NEST, ...CLIENTS), "node_modules");
+  return join(await npmPackage("vitest@5.1.2", "jest@30.5.2", "@types/node@26", ...NEST, ...CLIENTS), "node_modules");
 }
