@@ -167,6 +167,17 @@ test("two nodes that promote at once agree, and a writer cannot replace the mark
   assert.deepEqual(machines[0].contents(), machines[1].contents());
 });
 
+test("a node is not promoted from a round that has replaced the one which another node has promoted", async () => {
+  const rounds = await RoundsScene.start();
+  await rounds.base();
+  const machines = await Promise.all([1, 2].map(() => newMachine(rounds)));
+  for (const machine of machines) await followUpTo(machine, 1);
+  const last = await rounds.round(true);
+  await promote(rounds, machines[0]);
+  rounds.store.objects.set(roundName(last.number), seal({ ...last, takenAt: last.takenAt - 1 }));
+  await assert.rejects(promote(rounds, machines[1]), { message: `${roundName(last.number)} is from another backup.` });
+});
+
 test("an incomplete or unreadable moment is not promoted unasked, and leaves the backup open", async () => {
   const rounds = await RoundsScene.start();
   const { takenAt } = await rounds.base();

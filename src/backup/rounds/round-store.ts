@@ -52,6 +52,13 @@ export class RoundStore {
     return found;
   }
 
+  /** Returns the round that a summary or an end mark names. Another writer may have taken its number since. */
+  async readTakenAt(number: number, takenAt: number): Promise<Stored<Round>> {
+    const round = await this.read(number);
+    if (round.takenAt !== takenAt) throw new Damage(roundName(number), "foreign");
+    return round;
+  }
+
   /** Finds the end of the rounds, which is known to be at `from` or later. */
   async head(from: number): Promise<Head> {
     const { store } = this.repository;

@@ -157,8 +157,8 @@ export class Timeline {
       // A lost round may be the better moment.
       if (end !== undefined && end.last < last && end.last >= span.last && end.to < timeMs) await rounds.read(last);
     }
-    if (span.to <= timeMs) return this.roundOf(span.last, span.to);
-    let found = await this.roundOf(span.first, span.from);
+    if (span.to <= timeMs) return rounds.readTakenAt(span.last, span.to);
+    let found = await rounds.readTakenAt(span.first, span.from);
     let damage: Damage | null = null;
     for (let above = span.last; above - found.number > 1;) {
       const middle = Math.floor((found.number + above) / 2);
@@ -178,13 +178,6 @@ export class Timeline {
     const [own, next] = [await this.rounds.find(number), await this.rounds.find(number + 1)];
     if (own instanceof Damage || next instanceof Damage || next.kind !== "round") return;
     if (next.previous !== own.hash) throw new Damage(roundName(number), "foreign");
-  }
-
-  /** Returns a round that a summary names. After its loss, another writer may have taken its number. */
-  private async roundOf(number: number, takenAt: number): Promise<Stored<Round>> {
-    const round = await this.rounds.read(number);
-    if (round.takenAt !== takenAt) throw new Damage(roundName(number), "foreign");
-    return round;
   }
 
   /** Throws a `Damage` if the summary that follows a span is damaged, because it may have a better moment. */

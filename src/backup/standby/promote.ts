@@ -65,7 +65,9 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     // A promotion that is refused leaves `follow` running.
     if (saved?.isFinished !== true) {
       const reached = saved?.reached ?? null;
-      const round = await (mark === null ? chooseMoment(timeline, options, reached) : rounds.read(mark.round));
+      const round = await (mark === null
+        ? chooseMoment(timeline, options, reached)
+        : rounds.readTakenAt(mark.round, mark.takenAt));
       review.judge((await foundationFor(site, reached, round)).image);
       await review.compareWith(promoted, options.force !== true);
       if (mark === null && options.force !== true) await requireSilence(timeline, service);

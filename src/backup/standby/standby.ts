@@ -173,12 +173,12 @@ export class Standby {
 
   /** Turns the logs into a node of the cluster that an end mark names. */
   async promote(
-    { round, restoredClusterId }: EndMark,
+    { round, takenAt, restoredClusterId }: EndMark,
     initialVoters: InitialVoters | null,
     users: readonly MetadataRecord[] = [],
   ): Promise<void> {
     const { rounds, layout, restrict } = this.site;
-    const promoted = await rounds.read(round);
+    const promoted = await rounds.readTakenAt(round, takenAt);
     const moment = await this.advance({ ...promoted, restoredClusterId });
     const { losses } = clusterOf(this.site, moment.image, initialVoters).protection;
     const records = [...restoredRecords(moment.image), ...lastReportOf(promoted), ...users];

@@ -14,12 +14,6 @@ for (let seed = 1; seed <= 8; seed++) {
   });
 }
 
-test("a standby is judged by the round that it has, although a killed writer's late write replaces it", async () => {
-  const { problem, story } = await runSeed(343425591);
-  assert.match(story.join("\n"), /is killed .*no conditional writes.*round 17 at .*promote 1/s);
-  assert.equal(problem, null);
-});
-
 test("a seed tells the same story each time", async () => {
   assert.deepEqual(await runSeed(7), await runSeed(7));
 });
