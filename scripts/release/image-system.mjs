@@ -1,6 +1,7 @@
 // Collects the image's operating system from this machine: Node, a shell, a few tools and their libraries.
 import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
+import { machine } from "node:os";
 import { dirname, join } from "node:path";
 import { nodeLicence } from "./form.mjs";
 import { filesBelow } from "./payload.mjs";
@@ -33,8 +34,7 @@ export function writeSystem(directory, addons) {
   copyFileSync(nodeLicence(), target("usr/share/doc/node/LICENSE"));
 
   const tools = TOOLS.map((name) => `/usr/bin/${name}`);
-  const linked = execFileSync("ldd", [process.execPath, ...tools, ...addons], { encoding: "utf8" });
-  const programs = [...tools, ...new Set(linked.match(/\/\S+(?= \(0x)/g))];
+  const programs = [...tools, ...librariesOf([process.execPath, ...tools, ...addons])];
   const licences = filesBelow(LICENCES).map((name) => join(LICENCES, name));
   for (const path of [...programs, ...licences, "/etc/os-release"]) copyFileSync(path, target(path));
 
@@ -44,6 +44,20 @@ export function writeSystem(directory, addons) {
     writeFileSync(target(`var/lib/dpkg/status.d/${name}`), execFileSync("dpkg-query", ["--status", qualified]));
     copyFileSync(`/usr/share/doc/${name}/copyright`, target(`usr/share/doc/${name}/copyright`));
   }
+}
+
+/**
+ * Returns Debian's libraries that these programs load. This machine may prefer others, such as those of a newer GCC,
+ * which the image's loader would not find.
+ * @type {(programs: string[]) => Set<string>}
+ */
+function librariesOf(programs) {
+  const env = { ...process.env, LD_LIBRARY_PATH: `/lib/${machine()}-linux-gnu` };
+  const libraries = new Set(execFileSync("ldd", programs, { encoding: "utf8", env }).match(/\/\S+(?= \(0x)/g));
+  const foreign = [...libraries].find((path) => !/^(\/usr)?\/lib(64)?\//.test(path));
+  if (foreign !== undefined)
+    throw new Error(`The image needs ${foreign}, which is not Debian's. Install Debian's package of that library.`);
+  return libraries;
 }
 
 function packagesOf(paths) {
