@@ -80,7 +80,7 @@ async function outputUpTo(kafka: kafkajs.Kafka, last: number): Promise<string[][
 
 for (const release of sample(["2.8", "4.4"] as const)) {
   test(`an exactly-once application moves in from Apache Kafka ${release}`, {
-    skip: kafkaSkipReason(),
+    skip: kafkaSkipReason(release),
   }, async (context) => {
     const node = new KafkaNode();
     context.after(() => node.stop());

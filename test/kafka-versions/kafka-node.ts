@@ -12,7 +12,7 @@ import { messageOf } from "../../src/runtime/failure.js";
 import { CommandTarget, targetProperties } from "../support/command-target.js";
 import { freePorts } from "../support/node-group.js";
 import { PREVIOUS_KAFKA_VERSION, previousKafkaHome } from "../support/previous-kafka.js";
-import { CACHE, createOnce } from "../support/tools.js";
+import { CACHE, condaPackage, createOnce, toolSkipReason } from "../support/tools.js";
 
 const VERSIONS = {
   "2.8": "2.8.2",
@@ -25,12 +25,20 @@ export type Release = keyof typeof VERSIONS;
 
 export const JVM_FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 const LOG_LINES = 20;
+/** The releases whose logins need the security manager, which Java 24 has removed. */
+const ON_JAVA_17: readonly (Release | undefined)[] = ["2.8", "3.7"];
 
 /** Returns why Apache Kafka cannot run here, or false if it can. In CI, tests fail instead of skipping. */
-export function kafkaSkipReason(): string | false {
+export function kafkaSkipReason(release?: Release): string | false {
   if (process.env.CI === "true") return false;
   if (spawnSync("java", ["-version"]).status !== 0) return "Java is not on the PATH";
-  return spawnSync("mvn", ["-v"]).status === 0 ? false : "Maven, which downloads Apache Kafka, is not on the PATH";
+  if (spawnSync("mvn", ["-v"]).status !== 0) return "Maven, which downloads Apache Kafka, is not on the PATH";
+  return ON_JAVA_17.includes(release) && toolSkipReason("micromamba", "--version");
+}
+
+/** Returns the `java` that can run a release. */
+export async function javaOf(release: Release): Promise<string> {
+  return ON_JAVA_17.includes(release) ? join(await condaPackage("openjdk", "17"), "bin", "java") : "java";
 }
 
 /** One broker of Apache Kafka on the loopback address. Release 2.8 runs with ZooKeeper. */
@@ -38,6 +46,7 @@ export class KafkaNode {
   private readonly processes: ChildProcess[] = [];
   private readonly properties: Readonly<Record<string, string>>;
   private directory = "";
+  private java = "";
   private classPath = "";
   private readonly clusterId = newUuid();
   private voters = "";
@@ -54,6 +63,7 @@ export class KafkaNode {
   }
 
   async start(release: Release, hasAuthorizer: boolean): Promise<void> {
+    this.java = await javaOf(release);
     this.classPath = join(await jarsOf(release), "*");
     const directory = await mkdtemp(join(tmpdir(), "holdfast-kafka-"));
     this.directory = directory;
@@ -124,7 +134,7 @@ export class KafkaNode {
 
   private async format(file: string): Promise<void> {
     const format = ["kafka.tools.StorageTool", "format", "-t", this.clusterId, "-c", file];
-    const { code, output } = await runProgram("java", this.javaArguments(format));
+    const { code, output } = await runProgram(this.java, this.javaArguments(format));
     if (code !== 0) throw new Error(`Apache Kafka could not format its directory: ${output}`);
   }
 
@@ -142,7 +152,7 @@ export class KafkaNode {
 
   private startJava(...args: string[]): void {
     const log = openSync(join(this.directory, "log"), "a");
-    this.processes.push(spawn("java", this.javaArguments(args), { stdio: ["ignore", log, log] }));
+    this.processes.push(spawn(this.java, this.javaArguments(args), { stdio: ["ignore", log, log] }));
     closeSync(log);
   }
 

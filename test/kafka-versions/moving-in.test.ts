@@ -22,7 +22,8 @@ import { saveRecording } from "./moving-in/recording.js";
 import { Shop } from "./moving-in/shop.js";
 
 const skip = kafkaSkipReason();
-const variant = { skip: skip || unlessAllVariants };
+// Some variants run the earliest releases.
+const variant = { skip: kafkaSkipReason("2.8") || unlessAllVariants };
 
 async function openShop(context: TestContext, release: Release, size: number): Promise<Shop> {
   const shop = new Shop(await Deployment.start(context, release, size));

@@ -10,7 +10,7 @@ import { KafkaNode, kafkaSkipReason, type Release } from "./kafka-node.js";
 
 /** Declares the tests of the commands and the console's routes on one release of Apache Kafka. */
 export function releaseTests(release: Release): void {
-  const skip = kafkaSkipReason();
+  const skip = kafkaSkipReason(release);
   for (const hasAuthorizer of [false, true]) {
     describe(`Apache Kafka ${release} ${hasAuthorizer ? "with" : "without"} an authorizer`, { skip }, () => {
       const node = new KafkaNode();

@@ -13,7 +13,7 @@ import { MAIN } from "../../support/main-process.js";
 import { freePorts, NodeGroup } from "../../support/node-group.js";
 import { WAIT_MS } from "../../support/records.js";
 import { runMain } from "../../support/run-main.js";
-import { JVM_FLAGS, jarsOf, type Release } from "../kafka-node.js";
+import { JVM_FLAGS, jarsOf, javaOf, type Release } from "../kafka-node.js";
 
 const SCRAM = "SCRAM-SHA-512";
 const ADMIN_CREDENTIAL = `${SCRAM}=[name=admin,password=admin-secret]`;
@@ -56,7 +56,13 @@ export class Deployment {
     const java =
       release === null
         ? []
-        : [...flags, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", join(await jarsOf(release), "*")];
+        : [
+            await javaOf(release),
+            ...flags,
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+            "-cp",
+            join(await jarsOf(release), "*"),
+          ];
     const { brokers, controllers } = await freePorts(size);
     const group = await NodeGroup.make(
       brokers.map((port, at) => ({
@@ -83,7 +89,7 @@ export class Deployment {
           "--add-scram",
           ADMIN_CREDENTIAL,
         ];
-        const { code, output } = await runProgram("java", [...java, "kafka.tools.StorageTool", ...format]);
+        const { code, output } = await runProgram(java[0], [...java.slice(1), "kafka.tools.StorageTool", ...format]);
         assert.equal(code, 0, output);
       }
     }
@@ -110,7 +116,8 @@ export class Deployment {
 
   startKafka(id: number): Promise<void> {
     const node = this.group.node(id);
-    node.command = { file: "java", args: [...this.java, "kafka.Kafka", node.plan.configFile], env: {} };
+    const [file, ...flags] = this.java;
+    node.command = { file, args: [...flags, "kafka.Kafka", node.plan.configFile], env: {} };
     return node.start();
   }
 
