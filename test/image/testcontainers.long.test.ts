@@ -39,8 +39,8 @@ describe("Testcontainers starts the image", { skip: unlessPodman }, () => {
       ...env,
     });
     try {
-      await program.untilLogged(" is ready");
-      await podman.assertServesClients(/(\S+) is ready/.exec(program.log)?.[1] ?? "");
+      await program.untilLogged(" serves clients");
+      await podman.assertServesClients(/(\S+) serves clients/.exec(program.log)?.[1] ?? "");
     } finally {
       program.child.stdin?.end();
     }

@@ -28,7 +28,7 @@ public final class StartKafka {
     private static void serve(GenericContainer<?> container, Supplier<String> address) throws IOException {
         try (container) {
             container.start();
-            System.out.println(address.get().replace("PLAINTEXT://", "") + " is ready");
+            System.out.println(address.get().replace("PLAINTEXT://", "") + " serves clients");
             System.in.readAllBytes();
         }
     }

@@ -5,6 +5,6 @@ new KafkaContainer(process.argv[2])
   .withExposedPorts(9092)
   .start()
   .then((kafka) => {
-    process.stdout.write(`${kafka.getHost()}:${kafka.getMappedPort(9093)} is ready\n`);
+    process.stdout.write(`${kafka.getHost()}:${kafka.getMappedPort(9093)} serves clients\n`);
     process.stdin.resume().on("end", () => kafka.stop());
   });

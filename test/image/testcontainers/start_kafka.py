@@ -8,5 +8,5 @@ container = KafkaContainer(sys.argv[1])
 if sys.argv[2] == "kraft":
     container = container.with_kraft()
 with container as kafka:
-    print(kafka.get_bootstrap_server(), "is ready", flush=True)
+    print(kafka.get_bootstrap_server(), "serves clients", flush=True)
     sys.stdin.read()

@@ -13,7 +13,7 @@ import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.js";
 import { type ForwardedCall, forwardOnBehalf } from "../front/forwarding.js";
 import type { Request } from "../front/request.js";
 import type { ServerMetrics } from "../front/server-metrics.js";
-import { TOPIC_WAIT_MS, TopicWaits } from "./topic-waits.js";
+import { ANY_BROKER, TOPIC_WAIT_MS, TopicWaits } from "./topic-waits.js";
 
 type CreatableTopic = NonNullable<RequestOf<typeof Apis.CreateTopics>["topics"]>[number] & { readonly name: string };
 
@@ -89,6 +89,11 @@ export class TopicCreation implements MetadataPublisher {
   /** Like `whenCreated`, but for a topic that another broker has created or is creating. */
   whenKnown(name: string, image: MetadataImage, then: () => void): void {
     this.waits.add([name], image, then);
+  }
+
+  /** Calls `then` once a broker is unfenced, or the wait has timed out. */
+  whenUnfenced(image: MetadataImage, then: () => void): void {
+    this.waits.add([ANY_BROKER], image, then);
   }
 
   onMetadata(_delta: MetadataDelta, image: MetadataImage): void {

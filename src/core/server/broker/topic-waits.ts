@@ -8,7 +8,11 @@ import type { Loop, Ports, Timer, Timers, TimerTask, TurnTask } from "../../port
  */
 export const TOPIC_WAIT_MS = 1000;
 
-/** Requests that wait until recently requested topics exist. */
+/** Stands among the topics of a wait for a broker that is not fenced. */
+export const ANY_BROKER = Symbol("any broker");
+type Missing = string | typeof ANY_BROKER;
+
+/** Requests that wait until recently requested topics exist, or until a broker is unfenced. */
 export class TopicWaits {
   private readonly loop: Loop;
   private readonly timers: Timers;
@@ -23,7 +27,7 @@ export class TopicWaits {
    * Calls `then` once, when each topic either has leaders or will not be created, or after
    * `TOPIC_WAIT_MS` at the latest.
    */
-  add(names: readonly string[], image: MetadataImage, then: () => void): void {
+  add(names: readonly Missing[], image: MetadataImage, then: () => void): void {
     const wait = new TopicWait(this, new Set(names), then);
     wait.removeCreated(image);
     if (wait.missing.size === 0) {
@@ -61,12 +65,12 @@ export class TopicWaits {
 
 class TopicWait implements TimerTask, TurnTask {
   /** Topics that still have partitions without a leader. */
-  readonly missing: Set<string>;
+  readonly missing: Set<Missing>;
   timer: Timer | null = null;
   private readonly waits: TopicWaits;
   private readonly onFinished: () => void;
 
-  constructor(waits: TopicWaits, missing: Set<string>, onFinished: () => void) {
+  constructor(waits: TopicWaits, missing: Set<Missing>, onFinished: () => void) {
     this.waits = waits;
     this.missing = missing;
     this.onFinished = onFinished;
@@ -74,8 +78,11 @@ class TopicWait implements TimerTask, TurnTask {
 
   removeCreated(image: MetadataImage): void {
     for (const name of this.missing) {
-      const topic = image.topics.byName.get(name);
-      if (topic?.partitions.every(({ leader }) => leader >= 0)) this.missing.delete(name);
+      const exists =
+        name === ANY_BROKER
+          ? [...image.cluster.brokers.values()].some(({ fenced }) => !fenced)
+          : image.topics.byName.get(name)?.partitions.every(({ leader }) => leader >= 0);
+      if (exists) this.missing.delete(name);
     }
   }
 

@@ -50,8 +50,23 @@ test("a broker lists itself while all brokers are fenced, so that librdkafka kee
   const { bench, client } = threeBrokers();
   bench.cluster.controller.fenceDead([1, 2, 3]);
   bench.cluster.commit();
-  const { controllerId, brokers } = requestTopics(client, 12, "a");
+  client.send(Apis.Metadata, 12, { topics: [] });
+  bench.testPorts.advance(1000);
+  const { controllerId, brokers } = client.receive(Apis.Metadata, 12);
   assert.deepEqual([controllerId, brokers.map(({ nodeId }) => nodeId)], [-1, [1]]);
+});
+
+test("a client waits for the first unfenced broker, so that kafkajs finds a controller, but Holdfast's tools do not", () => {
+  const { bench, client } = threeBrokers();
+  bench.cluster.controller.fenceDead([1, 2, 3]);
+  bench.cluster.commit();
+  client.send(Apis.Metadata, 12, { topics: [] });
+  const own = bench.connect();
+  own.call(Apis.ApiVersions, 3, { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" });
+  assert.deepEqual([client.nextFrame(), requestTopics(own, 12).controllerId], [null, -1]);
+  bench.cluster.join(4);
+  bench.testPorts.advance(0);
+  assert.equal(client.receive(Apis.Metadata, 12).controllerId, 4);
 });
 
 test("the Metadata response contains the cluster id and reports a live broker as the controller", () => {
@@ -116,7 +131,9 @@ test("a leaderless partition is reported with LEADER_NOT_AVAILABLE and its offli
   const { bench, client } = threeBrokers();
   bench.cluster.controller.fenceDead([1, 2, 3]);
   bench.cluster.commit();
-  const [partition] = requestTopics(client, 12, "a").topics[0].partitions;
+  client.send(Apis.Metadata, 12, { topics: [{ name: "a" }] });
+  bench.testPorts.advance(1000);
+  const [partition] = client.receive(Apis.Metadata, 12).topics[0].partitions;
   assert.deepEqual([partition.errorCode, partition.leaderId, partition.offlineReplicas], [5, -1, [1, 2, 3]]);
 });
 

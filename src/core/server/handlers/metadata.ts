@@ -6,6 +6,7 @@ import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { EncodedElements } from "../../protocol/wire.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
+import { isOwnSoftware } from "../clients/own-requests.js";
 import { authorize, isAuthorized } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
@@ -31,21 +32,32 @@ export const metadata = handler({
       request.respond(errorResponse(request, ErrorCode.INVALID_REQUEST));
       return;
     }
-    const denied = new Set<string>();
-    const created = topicsToCreate(request, scope, denied);
-    if (created.length === 0) {
-      respond(request, scope, denied);
-      return;
-    }
-    const { topicCreation } = scope.services;
-    topicCreation.createFor(created, request as unknown as Request);
-    topicCreation.whenCreated(
-      created,
-      scope.image,
-      request.wrapCallback(() => respond(request, scope, denied)),
-    );
+    // While all brokers are fenced, the response names no controller. Holdfast's tools go by that, but kafkajs fails.
+    const isFenced = scope.image.cluster.brokers.get(scope.config.nodeId)?.fenced === true;
+    if (isFenced && !isOwnSoftware(request.connection, request.clientId))
+      scope.services.topicCreation.whenUnfenced(
+        scope.image,
+        request.wrapCallback(() => createAndRespond(request, scope)),
+      );
+    else createAndRespond(request, scope);
   },
 });
+
+function createAndRespond(request: Request<MetadataApi>, scope: BrokerScope): void {
+  const denied = new Set<string>();
+  const created = topicsToCreate(request, scope, denied);
+  if (created.length === 0) {
+    respond(request, scope, denied);
+    return;
+  }
+  const { topicCreation } = scope.services;
+  topicCreation.createFor(created, request as unknown as Request);
+  topicCreation.whenCreated(
+    created,
+    scope.image,
+    request.wrapCallback(() => respond(request, scope, denied)),
+  );
+}
 
 /**
  * Responds to the request. `denied` contains the names of missing topics that the client may not

@@ -17,7 +17,7 @@ func main() {
 	check(err)
 	brokers, err := container.Brokers(ctx)
 	check(err)
-	fmt.Println(brokers[0], "is ready")
+	fmt.Println(brokers[0], "serves clients")
 	_, err = io.ReadAll(os.Stdin)
 	check(err)
 	check(container.Terminate(ctx))
