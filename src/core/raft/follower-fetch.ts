@@ -424,6 +424,8 @@ export class FollowerFetch {
     }
     if (!isUsable) {
       this.notBeforeMs = now + SEARCH_MS;
+      // The search may have led to another controller, which would refuse for ever.
+      this.search.advance();
     } else if (isMissing || !download.append(partition)) {
       // The leader has replaced the snapshot or sent an unexpected chunk, so start again with a
       // normal fetch.
