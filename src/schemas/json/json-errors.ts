@@ -15,10 +15,7 @@ const NOTHING_ALLOWED = "Instance does not match any of [].";
 /** Returns the error for the first invalid part of a value. */
 export function toEncodingError(errors: readonly OutputUnit[], value: unknown): EncodingError {
   const { error, keyword, instanceLocation } = firstCause(errors.filter(isCause)) ?? errors[0];
-  const names = instanceLocation
-    .split("/")
-    .slice(1)
-    .map((each) => decodeURIComponent(each).replaceAll("~1", "/").replaceAll("~0", "~"));
+  const names = instanceLocation.split("/").slice(1).map(nameOf);
   let found = value;
   let place = "";
   for (const name of names) {
@@ -29,6 +26,15 @@ export function toEncodingError(errors: readonly OutputUnit[], value: unknown): 
   let reason = error === NOTHING_ALLOWED ? "The schema does not allow it." : error;
   if (keyword === "exclusiveMinimum") reason = reason.replace(/less than (?!or)/g, "less than or equal to ");
   return new EncodingError(`${place === "" ? "The value" : place} is ${shown}. ${reason}`);
+}
+
+/** Decodes one step of a location. The validator also encodes lone surrogates, which `decodeURIComponent` refuses. */
+function nameOf(step: string): string {
+  const bitsOf = (hex: string): number => Number.parseInt(hex, 16) & 0x3f;
+  const withSurrogates = step.replace(/%ED%([AB].)%(..)/g, (_, high: string, low: string) =>
+    String.fromCharCode(0xd000 | (bitsOf(high) << 6) | bitsOf(low)),
+  );
+  return decodeURIComponent(withSurrogates).replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
 function isCause({ keyword, keywordLocation }: OutputUnit): boolean {

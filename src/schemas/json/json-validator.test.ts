@@ -74,3 +74,11 @@ test("an error is about the alternative that the value resembles", () => {
     assert.match(problem(schema, [{ kind: "late" }]), /^\[0\]\.kind is "late"\.(?=.*"timed")(?=.*"open")/);
   }
 });
+
+test("an error names the allowed values, whatever characters the property's name has", () => {
+  for (const name of ["a/b", "a~b", "100%", "ü", "#", "$ref", "\ud800", "a\udfff"])
+    assert.equal(
+      problem({ properties: { [name]: { enum: [1, 2] } } }, { [name]: 3 }),
+      `${name} is 3. Instance does not match any of [1,2].`,
+    );
+});
