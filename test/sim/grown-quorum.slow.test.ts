@@ -240,6 +240,52 @@ test("a first controller whose backup also has a damaged metadata log rejoins", 
   assertRejoined(cluster);
 });
 
+/** Starts node 1 on its backup, and kills it once it has heard of the other voters, before it fetches their log. */
+function killAfterPoll(cluster: StoryCluster): void {
+  cluster.start(1);
+  cluster.until(() => cluster.node(1).raft?.standing.state === "short", 20_000, "node 1 has polled the others");
+  const heal = cluster.isolate(1);
+  cluster.run(100);
+  assert.equal(votersOf(cluster, 1), "1");
+  cluster.kill(1);
+  heal();
+}
+
+for (const servers of [[1], [1, 2, 3]])
+  test(`a backup that has heard of the other voters rejoins after damage to its log, with the servers ${servers}`, () => {
+    const cluster = grownCluster("gets a backup from when it was alone");
+    killAfterPoll(cluster);
+    const path = "/data/__cluster_metadata-0/00000000000000000000.log";
+    cluster.prepare(1, ({ disk }) => disk.writeFileAtomicallySync(path, disk.readFile(path).fill(7, 100, 200)));
+    cluster.start(1, { [SERVERS]: addressesOf(servers) });
+    assertRejoined(cluster);
+  });
+
+test("a backup that has heard of the other voters frees no full disk by its outdated retention", () => {
+  const hourMs = 3_600_000;
+  const cluster = dynamicCluster(3, [1, 2, 3]);
+  format(cluster, 1, "standalone");
+  cluster.start(1, { [SERVERS]: addressesOf([1]) });
+  untilVoter(cluster, 1);
+  cluster.createTopic("t", [1], { "segment.bytes": "1048576", "retention.ms": String(hourMs) });
+  for (const key of KEYS) assert.equal(cluster.offer(600_000, Buffer.from(key)), "NONE");
+  const restore = backUp(cluster, 1);
+  untilVoter(cluster, 1);
+  for (const id of [2, 3]) addController(cluster, id);
+  cluster.setConfigs({ "retention.ms": "-1" });
+  stop(cluster, 1);
+  restore();
+  killAfterPoll(cluster);
+  const segments = () => cluster.files(1, "/data/t-0").filter((name) => name.endsWith(".log"));
+  const before = segments();
+  assert.equal(before.length, KEYS.length);
+  cluster.disk(1).machine.wallOffsetMs += 2 * hourMs;
+  cluster.disk(1).behaviour.capacityBytes = cluster.disk(1).usedBytes + 50_000;
+  cluster.start(1);
+  assert.deepEqual(segments(), before);
+  assert.match(cluster.transcript(), /A disk is full, and nothing on it may be removed/);
+});
+
 test("a copy of an only voter starts, unless its metadata log is damaged", () => {
   const cluster = dynamicCluster(1, [1]);
   format(cluster, 1, "standalone");

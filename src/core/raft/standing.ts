@@ -9,7 +9,13 @@ import type { Quorum } from "./quorum.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftOptions, VoterMemory } from "./raft-options.js";
 import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.js";
-import { EMPTY_VOTER_RECORD, VoterFile, type VoterFileOwner, type VoterRecord } from "./voters/voter-file.js";
+import {
+  EMPTY_VOTER_RECORD,
+  knowsOfLaterRecords,
+  VoterFile,
+  type VoterFileOwner,
+  type VoterRecord,
+} from "./voters/voter-file.js";
 import type { VoterSet } from "./voters/voter-set.js";
 import {
   CONDUCT_RULES,
@@ -214,7 +220,8 @@ export class Standing implements VoterFileOwner {
   /** Whether no other node can have what this one has lost. An amnesiac node of a dynamic quorum must ask first. */
   get isAlone(): boolean {
     const { voters, local, isDynamic } = this.facts;
-    return isOnlyVoter(voters, local) && this.stored.voterCount <= 1 && !(isDynamic && this.isAmnesiac);
+    const mayHaveGrown = isDynamic && (this.isAmnesiac || knowsOfLaterRecords(this.stored));
+    return isOnlyVoter(voters, local) && this.stored.voterCount <= 1 && !mayHaveGrown;
   }
 
   /** Writes the voter file of this run. */

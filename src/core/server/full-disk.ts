@@ -2,7 +2,7 @@ import type { NodeConfig } from "../config/node-config.js";
 import { ImageConfigs } from "../metadata/image-configs.js";
 import { DiskError, type Ports } from "../ports/index.js";
 import { NewerReleaseError } from "../protocol/protocol-error.js";
-import { readVoterFile } from "../raft/voters/voter-file.js";
+import { knowsOfLaterRecords, readVoterFile } from "../raft/voters/voter-file.js";
 import { isFull, RoomMaker, type RoomRule } from "../storage/directories/free-space.js";
 import { readVersionStamp } from "../storage/directories/meta-properties.js";
 import type { ListedLog } from "../storage/inventory/inventory.js";
@@ -41,7 +41,8 @@ function storedRules(ports: Ports, config: NodeConfig): (log: ListedLog) => Room
   const { image, lastOffset } = stored;
   const configs = new ImageConfigs(config);
   const voter = config.isController ? readVoterFile(ports, config.metadataLogDir) : null;
-  const hasAllMetadata = voter?.voterCount === 1 && !voter.isAmnesiac && lastOffset + 1 >= voter.endOffset;
+  const hasAllMetadata =
+    voter?.voterCount === 1 && !voter.isAmnesiac && !knowsOfLaterRecords(voter) && lastOffset + 1 >= voter.endOffset;
   const staticVoters = config.quorumVoters.map(({ id }) => id);
   const voters = staticVoters.length > 0 ? staticVoters : [...image.cluster.controllers.keys()];
   const isHeld = configs.isRetentionHeld(image);

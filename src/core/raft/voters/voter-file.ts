@@ -5,7 +5,7 @@ import { decodeCheckedText, encodeCheckedText } from "../../storage/files/checke
 import { VOTER_FILE } from "../../storage/files/file-names.js";
 import { originOf, writeIdentified } from "../../storage/files/identified-write.js";
 import { type ElectionState, INITIAL_ELECTION_STATE } from "../election/election-state.js";
-import type { LogPosition } from "./voter-verdict.js";
+import { isAhead, type LogPosition } from "./voter-verdict.js";
 
 /** What a node remembers about its vote and its metadata log, apart from their own files. */
 export interface VoterRecord {
@@ -56,6 +56,11 @@ export const EMPTY_VOTER_RECORD: VoterRecord = {
   votedUpTo: -1,
   isTrusted: false,
 };
+
+/** Returns whether the node has heard of records beyond its log. They may contain voters that `voterCount` lacks. */
+export function knowsOfLaterRecords({ claim, lastEpoch, endOffset }: VoterRecord): boolean {
+  return claim !== null && isAhead(claim, { epoch: lastEpoch, offset: endOffset });
+}
 
 /** The file has two slots, each in its own page, so that a torn write leaves the other intact. */
 const SLOT_BYTES = 4096;
