@@ -143,11 +143,12 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
   });
 
   test("switched tests pass with Quarkus", async () => {
-    await assertSwitchedTestsPass("quarkus", quarkusPom("3.33.2"), ["DevServicesTest"]);
+    await assertSwitchedTestsPass("quarkus", quarkusPom("io.quarkus:quarkus-bom:3.33.2"), ["DevServicesTest"]);
   });
 
   test("switched tests pass with a newer Quarkus than the jar is built with", { skip: unlessAllVariants }, async () => {
-    await assertSwitchedTestsPass("newer-quarkus", quarkusPom("3.38.1"), ["DevServicesTest"]);
+    const pom = quarkusPom("io.quarkus.platform:quarkus-bom:3.38.1");
+    await assertSwitchedTestsPass("newer-quarkus", pom, ["DevServicesTest"]);
   });
 
   test("killing the JVM leaves no process or directory", async () => {

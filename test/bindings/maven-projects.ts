@@ -26,13 +26,14 @@ export function springPom(version: string, ...dependencies: string[]): string {
   return project(parent, ["org.springframework.boot:spring-boot-starter-test", ...dependencies], HOLDFAST);
 }
 
-export function quarkusPom(version: string): string {
+/** Returns a Quarkus project that imports the BOM `GROUP:ARTIFACT:VERSION`. */
+export function quarkusPom(bom: string): string {
   const plugins = ["compiler-plugin:3.16.0", "surefire-plugin:3.7.0"].map(
     (name) => `<plugin>${coordinates(`org.apache.maven.plugins:maven-${name}`)}</plugin>`,
   );
   const head = `<properties><maven.compiler.release>25</maven.compiler.release></properties>
     <dependencyManagement><dependencies><dependency>
-      ${coordinates(`io.quarkus:quarkus-bom:${version}`)}<type>pom</type><scope>import</scope>
+      ${coordinates(bom)}<type>pom</type><scope>import</scope>
     </dependency></dependencies></dependencyManagement>
     <build><plugins>${plugins.join("")}</plugins></build>`;
   const names = ["messaging-kafka", "junit", "test-kafka-companion"].map((name) => `io.quarkus:quarkus-${name}`);
