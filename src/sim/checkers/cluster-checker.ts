@@ -340,7 +340,7 @@ export class ClusterChecker {
 
   private inspectMetadata(state: NodeState, probe: BrokerProbe): void {
     const standing = probe.raft?.standing.state;
-    state.hasYetToJoin = standing === "blank" || standing === "amnesiac";
+    state.hasYetToJoin = standing !== undefined && standing !== "whole";
     const raft = probe.raft;
     if (raft !== null) {
       if (raft.log !== null) this.checkerForLog(state, raft.log);

@@ -28,7 +28,7 @@ export interface NodeState {
   /** Broker epoch of the node when it last stopped or was damaged; −1 if it never was. */
   epochAtStop: number;
   lostPower: boolean;
-  /** Whether the node was last seen with a new disk, or waiting for the answers to its poll. */
+  /** Whether the node was last seen with a new disk, polling, or without the metadata that its poll has shown. */
   hasYetToJoin: boolean;
   readonly damage: DamageChecker;
 }
