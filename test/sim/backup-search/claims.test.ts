@@ -11,6 +11,7 @@ import {
   judgeMissingBrokers,
   judgeRefusal,
   judgeTime,
+  neededBrokers,
   rivalsWithoutTrueTimes,
   withoutUnseenLosses,
 } from "./claims.js";
@@ -107,4 +108,9 @@ test("promoted nodes have one cluster id, and a broker without a standby is name
     judgeMissingBrokers([3], ["It needs the brokers 1 and 32, for 3 topics."]) ?? "",
     /broker 3 has no standby/,
   );
+});
+
+test("a new cluster can do without a broker only if that was fenced and had no replicas", () => {
+  const brokers = new Map([1, 2, 3, 4].map((id) => [id, { fenced: id > 2 }]));
+  assert.deepEqual(neededBrokers(brokers, [1, 3, 5]), [1, 2, 3, 5]);
 });

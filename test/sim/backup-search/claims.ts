@@ -93,6 +93,15 @@ export function judgeClusterIds(ids: ReadonlyMap<number, string>): string | null
   return `the nodes have different cluster ids: ${[...ids].map(([node, id]) => `${node} has ${id}`).join(", ")}`;
 }
 
+/** Returns the brokers that a new cluster needs: those that had replicas or were running. */
+export function neededBrokers(
+  brokers: ReadonlyMap<number, { readonly fenced: boolean }>,
+  replicas: readonly number[],
+): number[] {
+  const running = [...brokers].flatMap(([id, { fenced }]) => (fenced ? [] : id));
+  return [...new Set([...running, ...replicas])].sort((a, b) => a - b);
+}
+
 /** Judges what was said before a promotion without some of the moment's brokers. */
 export function judgeMissingBrokers(missing: readonly number[], notes: readonly string[]): string | null {
   const isNamed = (id: number): boolean =>

@@ -3,7 +3,7 @@ import { foundationOf } from "../../../src/backup/rounds/moment.js";
 import { momentText } from "../../../src/backup/rounds/round.js";
 import type { Promotion } from "../../../src/backup/standby/ending.js";
 import { Failure } from "../../../src/runtime/failure.js";
-import { judgeClusterIds, judgeMissingBrokers } from "./claims.js";
+import { judgeClusterIds, judgeMissingBrokers, neededBrokers } from "./claims.js";
 import type { NewCluster } from "./new-cluster.js";
 import type { Destination, Sites } from "./sites.js";
 import { Died, StandbyNode } from "./standby-node.js";
@@ -46,11 +46,13 @@ export class Failover {
     const { rounds } = await inspector.timeline();
     const moment = await orFailure(rounds.read(mark.round).then((round) => foundationOf(rounds, round)));
     if (moment instanceof Failure) return null;
+    const { cluster, topics } = moment.image;
+    const replicas = [...topics.byId.values()].flatMap(({ partitions }) => partitions.flatMap((each) => each.replicas));
     const missing = brokerIdsOf(moment.image).filter((id) => followers.every((each) => each.id !== id));
     enforce(
       "promote",
       judgeMissingBrokers(
-        missing,
+        neededBrokers(cluster.brokers, replicas).filter((id) => missing.includes(id)),
         followers.flatMap(({ notes }) => notes.flat()),
       ),
     );
