@@ -11,7 +11,7 @@ import { repositoryRoot } from "../../support/repository.js";
 import { PASSWORD } from "../../support/team-cluster.js";
 import { CLIENT_SECRET, type Issuer, openTeam, singleSignOnStory, TOKEN_SECONDS } from "./story.js";
 
-const VERSION = "26.8.4";
+const VERSION = "26.7.3";
 const folder = mkdtempSync(join(tmpdir(), "holdfast-keycloak-"));
 let base = "";
 let stop = async (): Promise<unknown> => undefined;
