@@ -16,7 +16,10 @@ prefix=$(dirname "$(dirname "$1")")
   find "$2" "$(dirname "$(dirname "$(realpath "$2")")")"
   find /etc/passwd /etc/group /etc/alternatives/awk /usr/bin/awk /var/lib/dpkg
   find "$prefix"/{bin/node,LICENSE,share/doc/node,share/doc/nodejs/copyright} || true
-} | grep '^/' | sort -u | tar --create --file base.tar --no-recursion --ignore-failed-read --files-from -`;
+} | grep '^/' > paths
+# A newer GCC on this machine may have turned Debian's links to its own libraries.
+grep '\\.so' paths | xargs realpath --quiet --canonicalize-missing | sort -u paths - |
+  tar --create --file base.tar --no-recursion --ignore-failed-read --files-from -`;
 const FILL_CACHE = `
 tar --create --directory "$1" package.json package-lock.json test/tools/package.json | tar --extract
 npm ci --cache npm-cache --ignore-scripts --no-audit --no-fund`;
