@@ -232,6 +232,18 @@ test("a first controller that has heard of the other voters does not lead after 
   assertRejoined(cluster);
 });
 
+test("a controller on an empty disk that knows only the leader rejoins, although that has stopped calling it", () => {
+  const cluster = grownCluster("is formatted again with --standalone");
+  cluster.run(5000);
+  format(cluster, 1);
+  cluster.start(1, { [SERVERS]: addressesOf([1]) });
+  cluster.until(() => cluster.node(1).raft?.standing.state === "amnesiac", 20_000, "the leader has called node 1");
+  const voterDirectoryId = cluster.node(2).raft?.history.voters.find(1)?.directoryId;
+  const body = { clusterId: cluster.clusterId, voterId: 1, voterDirectoryId };
+  assert.equal(cluster.request(2, Apis.RemoveRaftVoter, 0, body).errorCode, 0);
+  assertRejoined(cluster);
+});
+
 test("a first controller whose backup also has a damaged metadata log rejoins", () => {
   const cluster = grownCluster("gets a backup from when it was alone");
   const path = "/data/__cluster_metadata-0/00000000000000000000.log";

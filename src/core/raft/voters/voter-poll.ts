@@ -103,11 +103,13 @@ export class VoterPoll {
     return { ...facts, voters, isDynamic, answers, lacksRecords, lacksServer: this.silentServers(voters).length > 0 };
   }
 
-  /** Returns the connections to the bootstrap servers that are not among the voters. */
+  /** Returns the connections to the bootstrap servers that are not among the voters, and without voters to the leader. */
   private servers({ voters }: LoggedVoters["voters"]): Peer[] {
     const { options, localVoter, peers } = this.node;
     const others = voters.filter(({ id }) => id !== localVoter.id).flatMap(({ endpoints }) => endpoints);
-    return otherBootstrapServers(options.config, localVoter.endpoints)
+    // A leader that has called this node stops doing so once it has removed the node's former disk from the voters.
+    const leader = voters.length === 0 ? peers.leaderEndpoint() : null;
+    return [...otherBootstrapServers(options.config, localVoter.endpoints), ...(leader === null ? [] : [leader])]
       .filter((server) => !others.some((endpoint) => isSameAddress(endpoint, server)))
       .map(({ host, port }) => peers.at({ nodeId: UNKNOWN_NODE, host, port }));
   }
