@@ -1,5 +1,6 @@
 import type { SeededRandom } from "../core/base/random.js";
-import type { Ports } from "../core/ports/index.js";
+import type { Ports, Work } from "../core/ports/index.js";
+import { LOCKS_DROPPED } from "./checkers/share-checker.js";
 import { Violation } from "./checkers/violation.js";
 import type { SimProcess } from "./kernel/process.js";
 import type { Fault } from "./scenario.js";
@@ -64,7 +65,7 @@ export class ErrorInjector {
         ...observer,
         onAppend: this.failing("append", (log, batches, asLeader) => observer?.onAppend?.(log, batches, asLeader)),
         onHighWatermark: this.failing("commit", (log) => observer?.onHighWatermark?.(log)),
-        onHandlerFailed: (error) => this.onContained(error),
+        onHandlerFailed: (error, work) => this.onContained(error, work),
       },
     };
   }
@@ -82,11 +83,12 @@ export class ErrorInjector {
     };
   }
 
-  private onContained(error: unknown): void {
+  private onContained(error: unknown, { job }: Work): void {
     if (!(error instanceof InjectedError)) throw error;
     if (PLACES[error.place].isSharedState) throw new Violation(65, `a node continues after ${error.stack}`);
     this.world.traffic.expectsServerErrors = true;
     this.world.note(`CONTAINED: ${error.stack}`);
     this.world.count("injected error contained");
+    if (job === "delivery") this.world.count(LOCKS_DROPPED);
   }
 }

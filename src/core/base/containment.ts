@@ -26,7 +26,7 @@ export function fatalWorkOf(error: unknown): Work | null {
  */
 export function contain({ failures, observer }: Ports, error: unknown, work: Work): void {
   if (fatalWorkOf(error) !== null) throw error;
-  observer?.onHandlerFailed?.(error);
+  observer?.onHandlerFailed?.(error, work);
   if (failures === undefined) throw fatal(error, work);
   failures.add(work, error);
 }

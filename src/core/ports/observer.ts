@@ -1,3 +1,5 @@
+import type { Work } from "./failures.js";
+
 /** A `Log`. Observers may read its state, but must not change it. */
 export interface ObservedLog {
   readonly topic: string;
@@ -20,7 +22,7 @@ export interface Observer {
   /** Called when memory returns to its pool. The observer may overwrite it. */
   onMemoryReleased?(memory: Uint8Array): void;
   /** Called when a request handler or another job has thrown because of a bug. */
-  onHandlerFailed?(error: unknown): void;
+  onHandlerFailed?(error: unknown, work: Work): void;
   /** Called before a metadata snapshot is loaded. */
   onLoadSnapshot?(): void;
   /** Called with a `RaftRequest` before the quorum handles it. */

@@ -2,6 +2,9 @@ import type { CheckedCluster } from "./cluster-checker.js";
 import { tableOf } from "./compacted-log.js";
 import { Violation } from "./violation.js";
 
+/** Counts the injected errors after which a share partition loads its state again, and so forgets its locks. */
+export const LOCKS_DROPPED = "share partition dropped after an injected error";
+
 /** A share session as its member sees it. */
 export interface ObservedSession {
   readonly member: string;
@@ -48,14 +51,17 @@ export class SharePartitionChecker {
     this.lockUs = lockMs * 1000;
   }
 
-  /** Identifies a broker's time as the rightful leader, between skips of time. Returns null if it is not that leader. */
+  /**
+   * Identifies a broker's time as the rightful leader, between skips of time and dropped share partitions. Returns null
+   * if it is not that leader.
+   */
   tenureOf(broker: number): string | null {
-    const { checker, skipped } = this.world;
+    const { checker, skipped, counters } = this.world;
     const { leader, leaderEpoch } = checker.leaderOf(this.topic, this.partition);
     const { node, partitions } = checker.states[broker - 1];
     const replica = partitions.find(({ topic, index }) => topic === this.topic && index === this.partition);
     if (leader !== broker || replica?.leaderEpoch !== leaderEpoch || this.truth?.tainted) return null;
-    return `${broker}/${node.starts}/${leaderEpoch}/${skipped.totalMs}`;
+    return `${broker}/${node.starts}/${leaderEpoch}/${skipped.totalMs}/${counters.get(LOCKS_DROPPED) ?? 0}`;
   }
 
   onDelivered(delivery: Delivery): void {
