@@ -6,7 +6,7 @@ import { decodeBootstrap } from "../core/server/bootstrap-file.js";
 import { NodeCompression } from "../runtime/codecs/compression.js";
 import { Failure } from "../runtime/failure.js";
 import { inParallel } from "./parallel.js";
-import { baseOfChain, CHAINS } from "./rounds/round.js";
+import { baseOfChain, CHAINS, chainName } from "./rounds/round.js";
 import { type BackupStore, MANIFESTS, OBJECTS, RETIRED, STAMP } from "./store.js";
 
 const FORMAT = "holdfast-backup";
@@ -69,7 +69,8 @@ export class Repository {
     const recorded: number[] = Array.isArray(backups)
       ? backups.filter((id) => Number.isSafeInteger(id) && id > 0)
       : await this.summarizedBases();
-    const ids = [...new Set([...listed, ...recorded])].sort((a, b) => a - b);
+    const unlisted = await this.withoutRemovedBases(recorded.filter((id) => !listed.includes(id)));
+    const ids = [...new Set([...listed, ...unlisted])].sort((a, b) => a - b);
     // A writer may have died between a manifest and the stamp.
     for (let id = (ids.at(-1) ?? 0) + 1; (await store.get(manifestName(id))) !== null; id++) ids.push(id);
     return ids;
@@ -88,8 +89,16 @@ export class Repository {
   /** Stands in for the ids of a lost stamp, so that a base which is lost too is noticed, and keeps its number. */
   private async summarizedBases(): Promise<number[]> {
     const names = [...(await this.store.list(CHAINS)).keys()];
-    const retired = names.length === 0 ? [] : [...(await this.retiredLists()).values()].flat();
-    return names.flatMap((name) => (retired.includes(name) ? [] : (baseOfChain(name) ?? [])));
+    return names.flatMap((name) => baseOfChain(name) ?? []);
+  }
+
+  /** Leaves out the bases that a rotation has removed. Their summaries stay, and a delayed writer's stamp names them. */
+  private async withoutRemovedBases(ids: readonly number[]): Promise<number[]> {
+    const retired = ids.length === 0 ? [] : [...(await this.retiredLists()).values()].flat();
+    const kept: number[] = [];
+    for (const id of ids)
+      if (!retired.includes(chainName(id)) || (await this.store.get(manifestName(id))) !== null) kept.push(id);
+    return kept;
   }
 
   /** Like `ids`, but throws a `Failure` if `id` is not among them. */

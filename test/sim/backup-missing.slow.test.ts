@@ -205,6 +205,24 @@ test("a summary that a delayed writer has replaced with an earlier one hides no 
   assert.equal(await rounds.restored({ at }), "a=1");
 });
 
+test("a stamp that a delayed writer stores after a rotation does not make the removed bases count as lost", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, scene } = rounds;
+  for (const records of ["a=1", "b=2", "c=3"]) {
+    await rounds.write(records);
+    await rounds.base();
+    await scene.simulated.pass(20_000);
+    await rounds.round();
+  }
+  const delayed = store.objects.get(STAMP) ?? assert.fail();
+  assert.deepEqual((await rounds.expire(1000)).backups, [1, 2]);
+  store.objects.set(STAMP, delayed);
+  assert.deepEqual(await verify(rounds), []);
+  assert.deepEqual((await rounds.expire(1000)).kept, []);
+  store.objects.delete(manifestName(3));
+  assert.match((await verify(rounds)).join(), /000003\.json/);
+});
+
 test("a delayed writer hides no moment when it adopts a base of its own", async () => {
   const rounds = await RoundsScene.start();
   const { store, source } = rounds;
