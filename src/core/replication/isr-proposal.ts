@@ -12,6 +12,11 @@ export class IsrProposal {
   readonly partitionEpoch: number;
   readonly isr: readonly number[];
   /**
+   * Broker epochs of the followers' last fetches before this proposal, in the order of `isr`; −1 if there is none. A
+   * follower that restarts afterwards may have lost records, so a retry must not name its new epoch.
+   */
+  readonly fetchedEpochs: readonly number[];
+  /**
    * Union of the current and the proposed ISR. The high watermark waits for all of these replicas.
    */
   readonly maximalIsr: readonly number[];
@@ -25,6 +30,7 @@ export class IsrProposal {
     this.leaderEpoch = partition.leaderEpoch;
     this.partitionEpoch = partition.partitionEpoch;
     this.isr = isr;
+    this.fetchedEpochs = isr.map((brokerId) => partition.replica(brokerId)?.brokerEpoch ?? -1);
     this.maximalIsr = maximalIsr;
   }
 

@@ -75,14 +75,12 @@ export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterParti
       partitions.push({
         partitionIndex: partition.index,
         leaderEpoch: proposal.leaderEpoch,
-        // Send the broker epoch of the follower's last fetch, because a broker that has restarted
-        // since then must catch up again before it may join the ISR.
-        newIsrWithEpochs: proposal.isr.map((brokerId) => ({
+        newIsrWithEpochs: proposal.isr.map((brokerId, at) => ({
           brokerId,
           brokerEpoch:
             brokerId === manager.nodeId
               ? manager.options.controller.brokerEpoch
-              : fetchedEpoch(partition.replica(brokerId)?.brokerEpoch, brokers.get(brokerId)?.epoch),
+              : fetchedEpoch(proposal.fetchedEpochs[at], brokers.get(brokerId)?.epoch),
         })),
         leaderRecoveryState: proposal.leaderRecoveryState,
         partitionEpoch: proposal.partitionEpoch,
@@ -173,8 +171,8 @@ export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterParti
   }
 }
 
-function fetchedEpoch(fetched: number | undefined, registered: number | undefined): number {
-  return fetched !== undefined && fetched >= 0 ? fetched : (registered ?? -1);
+function fetchedEpoch(fetched: number, registered: number | undefined): number {
+  return fetched >= 0 ? fetched : (registered ?? -1);
 }
 
 function isTransient(error: number): boolean {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fatalWorkOf } from "../base/containment.js";
 import { DiskError } from "../ports/index.js";
+import type { Apis, RequestOf } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { removeSilentFollowers } from "./isr-changes.js";
@@ -268,6 +269,28 @@ test("an ISR change is retried only if the controller's error is retriable", () 
   assert.deepEqual(replicas.controller.isrs, [[1, 2, 3]]);
   replicas.controller.respond({ errorCode: ErrorCode.INELIGIBLE_REPLICA });
   assert.deepEqual([...partition.maximalIsr], [1, 2]);
+});
+
+test("a retried ISR change does not vouch for a follower that has since restarted without its records", () => {
+  const replicas = new TestReplicas();
+  const partition = replicas.create({ leader: 1, isr: [1, 2] });
+  replicas.apply([registration(3, { epoch: 104 })]);
+  replicas.append(-1);
+  replicas.replicaFetch(2, 1);
+  replicas.replicaFetch(3, 1, { brokerEpoch: 104 });
+  replicas.ports.settle();
+  assert.equal(partition.highWatermark, 1);
+  replicas.apply([registration(3, { epoch: 105 })]);
+  replicas.replicaFetch(3, 0, { brokerEpoch: 105 });
+  replicas.controller.respond({ errorCode: ErrorCode.NOT_CONTROLLER });
+  replicas.ports.advance(60);
+  // The controller rejects the old epoch, but would accept the new one.
+  const { topics } = replicas.controller.requests[0].body as RequestOf<typeof Apis.AlterPartition>;
+  assert.deepEqual(topics?.[0].partitions?.[0].newIsrWithEpochs?.at(-1), { brokerId: 3, brokerEpoch: 104 });
+  replicas.controller.respond({ errorCode: ErrorCode.INELIGIBLE_REPLICA });
+  replicas.replicaFetch(3, 1, { brokerEpoch: 105 });
+  replicas.ports.settle();
+  assert.deepEqual(replicas.controller.isrs, [[1, 2, 3]]);
 });
 
 test("a response that repeats the metadata does not cancel a newer ISR proposal", () => {
