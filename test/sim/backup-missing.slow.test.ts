@@ -236,6 +236,22 @@ test("a delayed writer hides no moment when it adopts a base of its own", async 
   assert.equal(await rounds.restored({ at }), "a=1");
 });
 
+test("a lost summary hides no moment, although a later base never got a round", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, source } = rounds;
+  await rounds.base();
+  await rounds.base(() => rounds.write("a=1"));
+  const { takenAt: at } = await rounds.write("b=2").then(() => rounds.round());
+  await rounds.base();
+  const delayed = await rounds.resume();
+  const created = await rounds.do((admin) => createBackup(admin, store, { source, isBase: true }));
+  await rounds.resume();
+  await rounds.do(() => delayed.adopt({ ...created, fromRound: delayed.next }));
+  await rounds.write("c=3").then(() => rounds.round());
+  store.objects.delete(chainName(2));
+  assert.equal(await rounds.restored({ at }), "a=1 b=2");
+});
+
 test("the lost last round of an earlier chain is named, even if its summary is lost too", async () => {
   const rounds = await RoundsScene.start();
   const { takenAt } = await rounds.base();

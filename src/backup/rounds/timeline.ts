@@ -60,8 +60,7 @@ export class Timeline {
     const head = await rounds.head(Math.max(0, ...[...byBase.values()].map(({ last }) => last)));
     if (head.round !== null) byBase.set(head.round.chain.base, head.round.chain);
     const ids = byBase.size === 0 ? [] : await repository.ids();
-    // Of two writers, the one with the earlier base may have outlasted the other.
-    const chains = [...byBase.values()].sort((a, b) => a.last - b.last || a.base - b.base);
+    const chains = [...byBase.values()].sort(byLastRound);
     const unsummarized = [...ids, ...retired].filter((id) => !names.includes(chainName(id)));
     for (let at = chains.length - 1; at >= 0; at--) {
       const unknown = unsummarized.filter((id) => !chains.some(({ base }) => base === id));
@@ -72,6 +71,7 @@ export class Timeline {
       if (outdated >= 0) chains.splice(outdated, 1);
       else at++;
     }
+    chains.sort(byLastRound);
     const whole = chains.map((chain, at) => Timeline.withLostRounds(chain, chains.at(at + 1), ids));
     const recovered = whole.filter(({ base }) => unsummarized.includes(base));
     return new Timeline(rounds, head, { chains: whole, damaged, recovered }, ids);
@@ -87,7 +87,9 @@ export class Timeline {
     at: number,
     candidates: readonly number[],
   ): Promise<Chain | null> {
-    const [above, last] = [chains[at - 1]?.last ?? 0, firstOwnRound(chains[at]) - 1];
+    // A base that never got a round accounts for none of the numbers before it.
+    const above = chains.slice(0, at).findLast(({ spans }) => spans.length > 0)?.last ?? 0;
+    const last = firstOwnRound(chains[at]) - 1;
     if (last <= above) return null;
     const bases = candidates.concat(chains.slice(0, at).map(({ base }) => base));
     // The last rounds may be missing too.
@@ -215,6 +217,11 @@ export class Timeline {
     const manifest = await this.rounds.repository.manifest(base);
     return manifest === null || [manifestName(base), ...objectsOf(manifest).map(objectName)].includes(object);
   }
+}
+
+/** Of two writers, the one with the earlier base may have outlasted the other. */
+function byLastRound(a: Chain, b: Chain): number {
+  return a.last - b.last || a.base - b.base;
 }
 
 function firstOwnRound({ spans, last }: Chain): number {
