@@ -462,7 +462,8 @@ export class FaultInjector {
     this.stopping.set(node, node.process);
     this.world.simulation.runAs(node.process, () => program.shutdown());
     this.world.onceStopped(node, () => {
-      if (node.restartTicket === ticket) this.restartAfter(node, downMs);
+      // Another fault may have planned a restart, which did nothing while the node still ran.
+      if (node.restartTicket === ticket || this.isHealed) this.restartAfter(node, downMs);
     });
     this.killIfStuck(node, this.world.limits.shutdownMs);
     return true;
