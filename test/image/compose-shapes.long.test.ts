@@ -72,7 +72,8 @@ describe("compose files for other images", { skip: unlessPodman || toolSkipReaso
 
       await compose("up", "--detach", ...brokers, ...(init?.isEarly ? ["init"] : []));
       if (refusal !== undefined) {
-        await assertExits(brokers[0], false);
+        // Podman fails to remove a container that ends at the same moment.
+        for (const service of brokers) await assertExits(service, false);
         assert.match(await compose("logs"), refusal);
         return;
       }
