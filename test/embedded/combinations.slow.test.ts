@@ -65,6 +65,11 @@ describe("clients see what the model predicts in combinations of features", { sk
     return shrink(steps, failingSteps, () => performance.now() > deadline);
   }
 
+  test("a token with a wrong signature, which no fixed seed draws, is rejected as the model predicts", async () => {
+    const { error } = await runSequence(parseSequence("secure, login wrong-signature"), libraries, () => STEP_LIMIT_MS);
+    assert.ifError(error);
+  });
+
   for (const [title, sequence] of chosenSequences()) {
     test(title, async () => {
       const { isSecure } = sequence;

@@ -8,7 +8,7 @@ import { onlyIf, type StepKinds } from "./step.js";
 const GUEST_ACL: AclSpec = { user: GUEST, operation: "describe", topic: TOPIC };
 const PROBLEMS: Readonly<Record<LoginProblem | "wrong-signature", RegExp>> = {
   "wrong-password": /invalid_client/,
-  "wrong-signature": /Closed connection|Connection error/,
+  "wrong-signature": /not valid given the current SASL state/,
   "untrusted-certificate": /certificate/,
   "expired-certificate": /certificate has expired/,
 };
