@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { withRegistryAccess } from "./registry-access.js";
 import { repositoryRoot } from "./repository.js";
 import { CACHE } from "./tools.js";
 
@@ -38,7 +39,7 @@ export async function buildCommit(commit: string, option = "--against"): Promise
 }
 
 export async function run(command: string, args: readonly string[], cwd: string): Promise<void> {
-  const child = spawn(command, args, { cwd, stdio: ["ignore", 2, 2] });
+  const child = spawn(command, args, { cwd, env: withRegistryAccess(), stdio: ["ignore", 2, 2] });
   const code = await new Promise<number | null>((resolve, reject) =>
     child.once("error", reject).once("close", resolve),
   );
