@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { reservePort } from "../../src/chaos/local-sockets.js";
+import { freePorts } from "../../src/cluster/port-blocks.js";
 import { ConnectedCluster } from "../../src/embedded/connected-cluster.js";
 import { METHODS, ROOT_METHODS } from "../../src/embedded/control/methods.js";
 import { ControlSession } from "../../src/embedded/control/session.js";
@@ -78,7 +80,10 @@ test("every method of a cluster rejects an unknown parameter", async (context) =
     assert.equal((await call(method, { target, typo: 1 })).error?.code, -32000, method);
 });
 
-test("closing a session stops a cluster that is still starting", async () => {
+test("closing a session stops a cluster that is still starting", async (context) => {
+  // This keeps the block that the cluster's ports come from, so that no other test's cluster can answer there.
+  const port = await reservePort();
+  context.after(() => freePorts([port]));
   const { session, call } = open();
   const [{ result }] = await Promise.all([call("start", { brokers: 1 }), session.close()]);
   await assert.rejects(Holdfast.connect(result.bootstrapServers), { name: "HoldfastError" });

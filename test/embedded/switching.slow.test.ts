@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import kafkajs, { type KafkaConfig } from "kafkajs";
+import { reservePort } from "../../src/chaos/local-sockets.js";
+import { freePorts } from "../../src/cluster/port-blocks.js";
 import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
 import { imageDefaults } from "../../src/embedded/switching/kafka-defaults.js";
 import {
@@ -83,12 +85,17 @@ test("the container's cluster has the whole API, and answers while the test is b
   assert.equal(cluster.broker(1).isUp, false);
 });
 
-test("a process ends without stop(), and its broker with it", async () => {
+test("a process ends without stop(), and its broker with it", async (context) => {
+  // Otherwise, another test's cluster can take the port as soon as this broker has ended.
+  const port = await reservePort();
+  context.after(() => freePorts([port]));
   const module = new URL("../../src/embedded/switching/testcontainers.js", import.meta.url);
   const program = `const { KafkaContainer } = await import("${module}");
-    console.log((await new KafkaContainer().start()).cluster.bootstrapServers);`;
+    const container = await new KafkaContainer().withExposedPorts({ container: 9093, host: ${port} }).start();
+    console.log(container.cluster.bootstrapServers);`;
   // The broker's process shares the standard error, so this waits for its end too.
   const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
+  assert.equal(stdout.trim(), `localhost:${port}`);
   await assert.rejects(Holdfast.connect(stdout.trim()), HoldfastError);
 });
 
