@@ -2,6 +2,7 @@ import { offsetsText } from "../core/base/offset-ranges.js";
 import { groupPartitionsByTopic, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import type { DescribeLogDirsResponse } from "../core/protocol/messages/35-describe-log-dirs.js";
+import { type Finding, finding } from "../core/server/health/findings.js";
 import { kindOfReason } from "../core/storage/retained/copy-folders.js";
 import { COPY_KINDS, type CopyKind, type RetainedCopy, summaryOf } from "../core/storage/retained/retained-copy.js";
 import { Failure } from "../runtime/failure.js";
@@ -91,6 +92,19 @@ export function summarizeDamage(reports: HealthReports, listsCutTails = false): 
   };
 }
 
+function hasKafka(reports: HealthReports): boolean {
+  return [...reports.values()].includes(0);
+}
+
+/** Returns a warning if Holdfast's brokers wait for fsync, but share their cluster with Apache Kafka's, which never do. */
+export function mixedDurabilityFindings(reports: HealthReports): Finding[] {
+  const syncs = [...reports.values()].flatMap((each) => (typeof each === "number" ? [] : each.state?.acksAfterSync));
+  if (!hasKafka(reports) || !syncs.includes(true) || syncs.includes(false)) return [];
+  const message =
+    "Some brokers run Apache Kafka, which acknowledges records before they are on disk. Until all run Holdfast, this cluster can lose records if its machines lose power together.";
+  return [finding("not-durable", null, message)];
+}
+
 export function summarizeDisks(
   reports: HealthReports,
 ): Pick<ClusterStatus, "fullDisks" | "kept" | "wrongClocks" | "isRetentionHeld" | "ackAfter" | "backupAgeMs"> {
@@ -98,7 +112,7 @@ export function summarizeDisks(
     typeof health === "number" || health.state === null ? [] : [{ broker, ...health.state }],
   );
   const backupAges = states.map(({ backupAgeMs }) => backupAgeMs).filter((ms) => ms >= 0);
-  const ackAfter = states.every(({ acksAfterSync }) => acksAfterSync) ? "fsync" : "write";
+  const ackAfter = states.every(({ acksAfterSync }) => acksAfterSync) && !hasKafka(reports) ? "fsync" : "write";
   return {
     fullDisks: states.flatMap(({ broker, fullDirectories }) => fullDirectories.map((path) => ({ broker, path }))),
     kept: [...reports].flatMap(([broker, health]) =>

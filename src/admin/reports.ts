@@ -57,7 +57,7 @@ export interface ClusterStatus {
   readonly isRetentionHeld: boolean;
   /** Age of the last complete backup, in ms; null if the brokers report none. */
   readonly backupAgeMs: number | null;
-  /** Value of `holdfast.ack.after`; `write` if the brokers differ, and null if none reports it. */
+  /** Value of `holdfast.ack.after`; `write` if the brokers differ or some run Apache Kafka, and null if none reports it. */
   readonly ackAfter: "write" | "fsync" | null;
   /** Settings that put data at risk, each with its remedy. They do not affect `healthy`. */
   readonly warnings: readonly string[];

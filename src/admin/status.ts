@@ -5,7 +5,7 @@ import { abbreviate, type Finding, finding, unstartableNodes } from "../core/ser
 import { controllerWait } from "../core/server/health/waits.js";
 import { onCluster, rightText } from "./access/rights.js";
 import { type Admin, type ControllerView, findController, type QuorumView } from "./admin.js";
-import { hidesTopics, summarizeDamage, summarizeDisks } from "./broker-health.js";
+import { hidesTopics, mixedDurabilityFindings, summarizeDamage, summarizeDisks } from "./broker-health.js";
 import type { BrokerLink } from "./client/broker-link.js";
 import { unfencedBrokers } from "./client/metadata-views.js";
 import { withFormerNames } from "./former-names.js";
@@ -58,6 +58,7 @@ export async function clusterStatus(
     ...(lost.length > 0 ? [lossFinding(lost)] : []),
     ...(controller.exists ? [] : [noControllerFinding(controller, unstartable)]),
     ...assessed.findings,
+    ...mixedDurabilityFindings(reports.health),
     // Without a controller, every node is cut off from it, and none of them is at fault.
     ...reports.findings.filter(({ cause }) => controller.exists || cause !== "cut-off"),
   ]);

@@ -26,11 +26,12 @@ function defaultMinInsyncReplicas(replicationFactor: number | null): number {
 }
 
 /**
- * Returns a broker config's default as a string, or null if there is none. The default for
- * `min.insync.replicas` depends on another config, and the sizes of buffers on the memory limit.
+ * Returns a broker config's default as a string, or null if there is none. The defaults for
+ * `min.insync.replicas` and `holdfast.ack.after` depend on another config, and the sizes of buffers on the memory limit.
  */
 export function defaultText(definition: ConfigDefinition, config: ConfigValues | NodeConfig): string | null {
   if (definition.name === MIN_ISR) return String(defaultMinInsyncReplicas(config.optionalNumber(REPLICATION_FACTOR)));
+  if (definition.name === "holdfast.ack.after" && !config.boolean("holdfast.sync")) return "write";
   const bytes = "memory" in config ? budgetedDefault(definition.name, config.memory) : null;
   return bytes === null ? definition.defaultValue : String(bytes);
 }

@@ -66,7 +66,7 @@ test("Apache Kafka's example file for a combined node is accepted", () => {
   assert.equal(config.interBrokerListenerName, "PLAINTEXT");
   assert.equal(config.number("offsets.topic.replication.factor"), 1);
   assert.equal(config.number("replica.lag.time.max.ms"), 30000);
-  assert.equal(config.ackAfter, "write");
+  assert.equal(config.ackAfter, "fsync");
   assert.equal(config.http, null);
 });
 

@@ -10,9 +10,20 @@ import {
 } from "../config/settings.js";
 import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
 import { internalTopicSpec } from "./coordinator-types.js";
-import { ConfigResource, type MetadataImage } from "./image.js";
+import { ConfigResource, configKey, type MetadataImage } from "./image.js";
 import { KEEPS_EVERYTHING } from "./remote-index-guards.js";
 import { hasClusterHold, RETENTION_HOLD } from "./retention-hold.js";
+
+/** Cluster-wide setting: whether acknowledgements wait for the write or for fsync. */
+export const ACK_AFTER = "holdfast.ack.after";
+
+const CLUSTER = configKey(ConfigResource.broker, "");
+
+/** Returns the value of `holdfast.ack.after` that the cluster has saved; null if it has none. */
+export function savedAckAfter(image: MetadataImage): "write" | "fsync" | null {
+  const value = image.configs.byResource.get(CLUSTER)?.get(ACK_AFTER);
+  return value === "write" || value === "fsync" ? value : null;
+}
 
 /**
  * The effective configs on this node: the overrides in an image, combined with the node's own

@@ -35,4 +35,6 @@ export interface SmallSizes {
   readonly segmentBytes: number;
   /** Size of the memory tail's blocks, and of the written records that it keeps, in bytes. */
   readonly tailBytes?: number;
+  /** Time that each step of loading the logs takes, in ms. Without it, a simulated node loads all logs in one turn. */
+  readonly loadStepMs?: number;
 }

@@ -1,4 +1,4 @@
-import { assert } from "../base/assert.js";
+import { AssertionError, assert } from "../base/assert.js";
 import { fatal } from "../base/containment.js";
 import type { Uuid } from "../base/uuid.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../metadata/image.js";
@@ -29,6 +29,8 @@ import type { TopicStats, TopicStatsTable } from "./topic-stats.js";
 /** The part of `ReplicaManager` that a partition uses. */
 export interface PartitionOwner extends ReplicaContext {
   readonly topicStats: TopicStatsTable;
+  /** Whether the metadata promises clients that acknowledged records are synced. */
+  readonly promisesSync: boolean;
   /** Value of `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
   /** Whether `replica.selector.class` is set, so that consumers may be sent to followers. */
@@ -379,11 +381,18 @@ export class Partition implements LogListener {
       const offset = nextHighWatermark(this);
       if (offset === log.highWatermark) return;
       assert(log.damage === null, "a damaged log must not commit records");
+      this.assertSynced(log, offset);
       log.setHighWatermark(offset);
       this.onHighWatermarkMoved(offset);
     } catch (error) {
       throw this.broken(error, "commit");
     }
+  }
+
+  /** Stops the node before it acknowledges the records below `offset` without a sync that the cluster has promised. */
+  private assertSynced(log: Log, offset: number): void {
+    if (offset <= log.durableOffset || !this.manager.promisesSync) return;
+    throw this.broken(new AssertionError("a durable write must be synced before it is acknowledged"), "commit");
   }
 
   isJoining(replica: RemoteReplica): boolean {
@@ -533,6 +542,7 @@ export class Partition implements LogListener {
   /** Called when `localEndOffset`, `holdfast.ack.after` or `min.insync.replicas` changes. */
   onLocalEndMoved(): void {
     if (this.log === null) return;
+    this.assertSynced(this.log, this.localEndOffset);
     if (this.isLeader) {
       this.writeWaits.completeTo(this.localEndOffset, ErrorCode.NONE);
       this.advanceHighWatermark();

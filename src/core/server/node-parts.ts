@@ -147,7 +147,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   loader.addPublisher(startupLogin);
   const authorizer = createAuthorizer(config, isComplete);
   if (authorizer !== null) loader.addPublisher(authorizer);
-  loader.addPublisher(new AckAfterPublisher(ports, config, logs));
+  loader.addPublisher(new AckAfterPublisher(ports, config, logs, incarnationId));
   loader.addPublisher(new PeerNames(ports, config));
   loader.addPublisher(new StorageSettings(config, logs));
   if (tlsStores !== null) loader.addPublisher(new TlsStoreSettings(config, tlsStores, ports.logger));

@@ -18,7 +18,8 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
     nodeId: config.nodeId,
     clusterId,
     logConfig: topicSettings(NONE, { cluster: NONE, broker: NONE }, config).log,
-    flushAfterWrite: config.ackAfter === "fsync",
+    // The cluster's setting is not known yet, so only a node whose data is temporary may start without syncs.
+    flushAfterWrite: config.boolean("holdfast.sync") || config.ackAfter === "fsync",
     journalBytes: config.number("holdfast.journal.bytes"),
     memoryTailBytes: config.memory.shares.tails,
     readBufferBytes: config.memory.shares.responses,

@@ -35,8 +35,8 @@ export interface StorageConfig {
    */
   readonly logConfig: LogConfig;
   /**
-   * `holdfast.ack.after=fsync`: whether every write is followed by an fdatasync. Several writes can
-   * share one sync.
+   * Whether every write is followed by an fdatasync, until `LogManager.setFlushAfterWrite` is called. Several writes
+   * can share one sync.
    */
   readonly flushAfterWrite: boolean;
   /** Value of `holdfast.journal.bytes`. */

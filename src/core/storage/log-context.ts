@@ -40,7 +40,7 @@ export class LogContext {
    * the calling function returns.
    */
   scanBuffer: Uint8Array = new Uint8Array(0);
-  /** Initial `flushAfterWrite` of new logs. `LogManager.setFlushAfterWrite` changes it. */
+  /** Whether all logs sync every write. They read this field, which only `LogManager.setFlushAfterWrite` changes. */
   flushAfterWrite: boolean;
   /** Whether this run has appended to a log without `flushAfterWrite`. */
   hasUnflushedAppends = false;

@@ -132,6 +132,7 @@ test("the broker epoch survives an unclean shutdown only if no writes could have
   ] as const) {
     const opened = openLog({}, { flushAfterWrite });
     opened.manager.brokerEpochs.onRegistered(11);
+    opened.manager.brokerEpochs.recordIfAlwaysFlushed();
     opened.ports.settle();
     assert.equal(reopenAfterCrash(opened, {}, { flushAfterWrite }, powerLost).manager.brokerEpochs.previous, expected);
   }
@@ -151,6 +152,7 @@ test("a broker that stops before registering keeps its previous epoch if no writ
   ] as const) {
     let opened = openLog({}, { flushAfterWrite });
     opened.manager.brokerEpochs.onRegistered(11);
+    opened.manager.brokerEpochs.recordIfAlwaysFlushed();
     opened.ports.settle();
     for (const [run, end] of ends.entries()) {
       if (end.startsWith("stop")) closeCleanly(opened, run === 0 ? 11 : -1);
@@ -163,6 +165,7 @@ test("a broker that stops before registering keeps its previous epoch if no writ
 test("the previous broker epoch is discarded if a run without fsync loses power before it registers", () => {
   const first = openLog({}, { flushAfterWrite: true });
   first.manager.brokerEpochs.onRegistered(11);
+  first.manager.brokerEpochs.recordIfAlwaysFlushed();
   first.ports.settle();
   const second = reopenAfterCrash(first, {}, { flushAfterWrite: false });
   assert.equal(second.manager.brokerEpochs.previous, 11);

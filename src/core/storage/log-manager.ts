@@ -164,17 +164,11 @@ export class LogManager implements CheckpointerOwner {
     return this.context.retained.list((copy) => hasSetAsideRecords(copy) && copy.kind !== "unassigned");
   }
 
-  /**
-   * Sets whether every write is followed by a sync. The cluster's config may differ from the value
-   * with which this node was started.
-   */
+  /** Sets whether every write is followed by a sync, also for the logs that are still to be loaded. */
   setFlushAfterWrite(flushAfterWrite: boolean): void {
     if (this.context.flushAfterWrite === flushAfterWrite) return;
     this.context.flushAfterWrite = flushAfterWrite;
-    for (const log of this.byName.values()) {
-      log.setFlushAfterWrite(flushAfterWrite);
-      if (log.claimsOnlyDurable && log.failure === null) log.flush();
-    }
+    for (const log of this.byName.values()) if (log.claimsOnlyDurable && log.failure === null) log.flush();
     if (!flushAfterWrite) this.brokerEpochs.onSyncsEnded();
   }
 
@@ -492,7 +486,6 @@ export class LogManager implements CheckpointerOwner {
       isMetadata: true,
     });
     if (log.damage === null && log.holes.all.length === 0) log.offsets.onEpochsRebuilt();
-    log.setFlushAfterWrite(true);
     this.metadataLogs.push(log);
     this.scrubber.start();
     log.flush();

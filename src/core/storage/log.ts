@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.js";
-import type { Uuid } from "../base/uuid.js";
+import { METADATA_TOPIC_ID, type Uuid } from "../base/uuid.js";
 import { DiskError } from "../ports/index.js";
 import type { CheckedBatch } from "../protocol/records/validate.js";
 import { AppendResult } from "./append-result.js";
@@ -54,6 +54,7 @@ export class Log implements LocalLog {
   readonly topic: string;
   readonly partition: number;
   readonly topicId: Uuid;
+  private readonly isMetadata: boolean;
   /** Path and id of the log directory that contains this log. */
   parentDirectory: string;
   directoryId: Uuid;
@@ -83,8 +84,6 @@ export class Log implements LocalLog {
   isUnverified = false;
   /** Error that made the log fail, such as a failed write; null if the log has not failed. */
   failure: DiskError | null = null;
-  /** Whether every write is followed by a sync of its segment or of the journal. Several writes can share a sync. */
-  flushAfterWrite: boolean;
 
   readonly offsets = new LogOffsets();
   readonly segments = new LogSegments(this.offsets);
@@ -114,6 +113,7 @@ export class Log implements LocalLog {
     this.topic = identity.topic;
     this.partition = identity.partition;
     this.topicId = identity.topicId;
+    this.isMetadata = identity.topicId === METADATA_TOPIC_ID;
     this.parentDirectory = identity.parentDirectory;
     this.directoryId = identity.directoryId;
     this.directory = identity.directory;
@@ -121,12 +121,16 @@ export class Log implements LocalLog {
     this.config = config;
     this.snapshots = new ProducerSnapshots(context, this);
     this.holes = new LogHoles(this);
-    this.flushAfterWrite = context.flushAfterWrite;
     this.writer = new LogWriter(this, context);
     this.syncer = new LogSyncer(this, context);
     this.context = context;
     this.reserve = context.reserveOf(identity.parentDirectory);
     this.pendingFlushes = new PendingFlushes(this);
+  }
+
+  /** Whether every write is followed by a sync of its segment or of the journal. Several writes can share a sync. */
+  get flushAfterWrite(): boolean {
+    return this.context.flushAfterWrite || this.isMetadata;
   }
 
   get logStartOffset(): number {
@@ -242,10 +246,6 @@ export class Log implements LocalLog {
 
   setEndSlot(endSlot: LogSlots): void {
     this.endSlot = endSlot;
-  }
-
-  setFlushAfterWrite(flushAfterWrite: boolean): void {
-    this.flushAfterWrite = flushAfterWrite;
   }
 
   setMoving(isMoving: boolean): void {

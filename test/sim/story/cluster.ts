@@ -256,12 +256,14 @@ export class StoryCluster extends SimCluster {
       random,
       ring.loggerFor(machine.name),
     );
+    const { loadStepMs } = options;
     const config = nodeConfigOf({ ...roleProperties(id, options), ...this.properties });
     const node = new HoldfastNode(
       {
         ...ports,
         network: new TlsNetwork(ports.network, config),
         observer: options.observer,
+        smallSizes: loadStepMs === undefined ? undefined : { segmentBytes: Number.POSITIVE_INFINITY, loadStepMs },
         tieredStorage: store.port,
       },
       {

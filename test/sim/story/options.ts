@@ -34,6 +34,8 @@ export interface StoryOptions {
   /** Whether the transcript includes debug lines and keeps all lines. */
   readonly verbose?: boolean;
   readonly observer?: Observer;
+  /** Time that each step of loading the logs takes, in ms. By default, a node loads all logs in one turn. */
+  readonly loadStepMs?: number;
   /** Called after each start of a node. */
   afterStart?(id: number): void;
   /** Called whenever `run` has let time pass, which includes all waits. */

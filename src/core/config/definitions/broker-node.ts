@@ -172,9 +172,9 @@ export const brokerNode = [
   ),
   text(
     "holdfast.ack.after",
-    "write",
+    "fsync",
     "high",
-    "When a record counts as replicated and is acknowledged: after `write` (the operating system has it) or after `fsync` (it is on disk). The value applies to the whole cluster and is saved in the metadata log at the first start. If it is not set, a new cluster gets `fsync`, unless `holdfast.sync` is false. The default applies only to clusters without a saved value, such as those that began on Apache Kafka.",
+    "When a record counts as replicated and is acknowledged: after `write` (the operating system has it) or after `fsync` (it is on disk). The value applies to the whole cluster and is saved in the metadata log at the first start. In a cluster without a saved value, such as one that began on Apache Kafka, each node uses its own. The default is `write` if `holdfast.sync` is false.",
     { oneOf: ["write", "fsync"], updateMode: "cluster-wide" },
   ),
   boolean(

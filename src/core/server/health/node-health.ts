@@ -226,8 +226,8 @@ export class NodeHealth {
       damaged: replicas.filter(({ damage, holes }) => damage !== null || holes.all.length > 0),
       setAsideFolders: this.managers.flatMap(({ setAsideData }) => setAsideData).filter(needsAttention).length,
       isClockAhead: broker?.lifecycle.clockCheck.isAhead ?? false,
-      // Before it has metadata, a broker knows neither of the cluster's settings.
-      isUndurable: broker !== null && this.node.image !== null && isKept && !logs.context.flushAfterWrite,
+      isUndurable: broker !== null && isKept && !logs.context.flushAfterWrite,
+      // Before it has metadata, a broker does not know the cluster's setting.
       isRetentionHeld: broker !== null && this.node.image !== null && broker.retention.isHeld,
     };
   }

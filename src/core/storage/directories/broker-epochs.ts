@@ -5,14 +5,17 @@ import type { LogDirectory } from "./log-directory.js";
 export class BrokerEpochs {
   private readonly context: LogContext;
   private readonly directories: readonly LogDirectory[];
-  /** Whether every write of this run was followed by a sync. */
-  private alwaysFlushed: boolean;
+  /**
+   * Whether the directories note that every write is followed by a sync. A run begins with the note of the previous
+   * one, because it may yet learn that its cluster does not sync.
+   */
+  alwaysFlushed: boolean;
   private current = -1;
 
   constructor(context: LogContext, directories: readonly LogDirectory[]) {
     this.context = context;
     this.directories = directories;
-    this.alwaysFlushed = context.config.flushAfterWrite;
+    this.alwaysFlushed = context.flushAfterWrite && directories.every((each) => !each.online || each.hasAlwaysSynced);
   }
 
   /**
@@ -36,8 +39,8 @@ export class BrokerEpochs {
   }
 
   /**
-   * Records that this run syncs every write, if the node learned that from the cluster before its
-   * first append. After a power loss, the broker then knows that it has lost nothing.
+   * Records that this run syncs every write, if it has done so. After a power loss, the broker then knows that it has
+   * lost nothing. Call this method once the node knows the cluster's setting.
    */
   recordIfAlwaysFlushed(): void {
     if (this.alwaysFlushed || !this.context.flushAfterWrite || this.context.hasUnflushedAppends) return;

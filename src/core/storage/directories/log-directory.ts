@@ -99,6 +99,8 @@ export class LogDirectory {
   readonly staleCheckpoints = new Set<string>();
   /** Broker epoch of the previous run; −1 if the verdict does not keep it. */
   previousBrokerEpoch = -1;
+  /** Whether the previous run has noted that it synced every write. */
+  hasAlwaysSynced = false;
   readonly recoveryPointFile: CheckpointWriter;
   readonly startOffsetFile: CheckpointWriter;
   readonly highWatermarkFile: CheckpointWriter;
@@ -171,6 +173,7 @@ export class LogDirectory {
     this.verdict = directoryVerdict(run);
     const { listing, usesInventory, usesEnds, keepsBrokerEpoch } = this.verdict;
     this.isCopy = run.isCopy;
+    this.hasAlwaysSynced = run.durableAcks === "all";
     this.brokerEpoch = run.brokerEpoch;
     this.previousBrokerEpoch = keepsBrokerEpoch ? run.brokerEpoch : -1;
     this.endsFile.load(usesEnds);

@@ -107,7 +107,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
           (partition === null ? this.otherFolders : this.folders).push({ directory, name: entry.name });
       }
     }
-    directory.keepBrokerEpoch(this.context.flushAfterWrite);
+    directory.keepBrokerEpoch(this.manager.brokerEpochs.alwaysFlushed);
     this.pendingSyncs++;
     this.beginning.add(directory);
     directory.beginRun(() => this.guard(directory, () => this.syncNames(directory)));
@@ -130,8 +130,9 @@ export class LoadTask implements TimerTask, DiskCompletion {
       this.closeJournals();
       return;
     }
-    const { clock } = this.context.ports;
-    const until = clock.monotonicMs() + this.context.config.loadSliceMs;
+    const { clock, timers, smallSizes } = this.context.ports;
+    const stepMs = smallSizes?.loadStepMs;
+    const until = clock.monotonicMs() + (stepMs === undefined ? this.context.config.loadSliceMs : 0);
     do {
       if (!this.step()) {
         for (const directory of this.manager.openDirectories)
@@ -149,7 +150,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
         return;
       }
     } while (clock.monotonicMs() < until);
-    this.context.ports.timers.schedule(0, this);
+    timers.schedule(stepMs ?? 0, this);
   }
 
   /**
