@@ -131,11 +131,9 @@ export class BrokerProgram implements Program {
 
   nodeConfig(node: SimNode): NodeConfig {
     const identity = identityProperties(node, this.options.properties["inter.broker.listener.name"] === "REPLICATION");
-    // Only runs that ask for the undo have it, because its notes change the path of every seed.
     return nodeConfigOf({
       ...identity,
       ...quorumProperties(node, this.cluster.nodes, this.options.growth),
-      "holdfast.undo.window.ms": "0",
       ...this.options.properties,
       ...this.options.propertiesOf?.(node),
       ...node.ownProperties,

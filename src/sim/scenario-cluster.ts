@@ -13,6 +13,8 @@ interface RequestedChanges {
   readonly shrunkPartitions: Set<string>;
   /** Whether the cluster's default `min.insync.replicas` may ever have been lowered to 1. */
   hasMinimumOfOne: boolean;
+  /** Whether the nodes' files or a request have ever asked for acknowledgements without fsync. */
+  hasWriteAcks: boolean;
 }
 
 /** The cluster of a scenario. Checkers depend on this class, and `World` adds clients and faults. */
@@ -32,6 +34,7 @@ export abstract class ScenarioCluster extends SimCluster {
     voterChanges: new Map(),
     shrunkPartitions: new Set(),
     hasMinimumOfOne: false,
+    hasWriteAcks: false,
   };
 
   constructor(scenario: Scenario, verbose: boolean) {
@@ -41,6 +44,7 @@ export abstract class ScenarioCluster extends SimCluster {
     this.network.lateness.tcp = this.limits.tcp;
     this.network.lateness.healedUs = scenario.chaosToMs * 1000;
     this.isDurable = scenario.ackAfter === "fsync";
+    this.requested.hasWriteAcks = !this.isDurable;
     const nowMs = (): number => START_WALL_MS + this.simulation.nowUs / 1000;
     this.judge = new Judge({
       nowMs,

@@ -14,8 +14,12 @@ export interface Scenario {
   readonly nodeCount: number;
   /** Replication factor of all topics that `topics` does not list; 3 by default. */
   readonly replicationFactor?: number;
-  /** Whether the brokers differ from those of `holdfast serve` only in sizes, intervals and the scenario's features. */
+  /** Whether the nodes differ from those of the guide only in sizes, intervals and the scenario's features. */
   readonly hasServeDefaults?: boolean;
+  /** Names of the overrides that the nodes do not get. Only `withDroppedOverrides` sets it. */
+  readonly droppedOverrides?: readonly string[];
+  /** Time that each step of loading the logs takes, in ms. By default, a node loads all logs in one turn. */
+  readonly loadStepMs?: number;
   /** Broker properties that override all others. */
   readonly properties?: Readonly<Record<string, string>>;
   readonly topics: readonly TopicPlan[];

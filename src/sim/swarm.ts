@@ -1,4 +1,5 @@
 import { SeededRandom } from "../core/base/random.js";
+import { withDroppedOverrides } from "./configs/overrides.js";
 import { ELECTED_MS } from "./faults.js";
 import { drawLimits } from "./limits.js";
 import { withGrowth } from "./operator/growth-plan.js";
@@ -43,6 +44,9 @@ interface Feature {
   readonly option?: keyof ForcedFeatures;
 }
 
+/** From a warm page cache to a slow disk. A load has about ten steps for each log. */
+const LOAD_STEPS_MS: readonly number[] = [0.02, 0.2, 0.2, 1, 1, 4];
+
 const hasNoRestore = ({ restore }: Scenario): boolean => restore === undefined;
 const canLoseANode = (scenario: Scenario): boolean => hasNoRestore(scenario) && scenario.nodeCount >= 3;
 
@@ -85,6 +89,8 @@ const FEATURES: readonly Feature[] = [
   { share: 0.5, add: withInterruptedCopy, fits: (scenario) => canLoseANode(scenario) && forgetsUnevenly(scenario) },
   { share: 0.25, add: withGrowth, fits: canLoseANode },
   { share: 0.1, add: withEarlyRestore, fits: (scenario) => hasNoRestore(scenario) && scenario.growth === undefined },
+  { share: 1, add: (scenario, random) => ({ ...scenario, loadStepMs: random.pick(LOAD_STEPS_MS) }) },
+  { share: 1, add: withDroppedOverrides },
 ];
 
 /** Returns the scenario of a seed, which has its own subset of all features and faults. */
@@ -155,7 +161,7 @@ function withEarlyRestore(scenario: Scenario, random: SeededRandom): Scenario {
 }
 
 function withServeDefaults(scenario: Scenario): Scenario {
-  return { ...scenario, hasServeDefaults: true, ackAfter: "fsync", setsTimeouts: false };
+  return { ...scenario, hasServeDefaults: true, hasTls: true, ackAfter: "fsync", setsTimeouts: false };
 }
 
 const MAX_INT = "2147483647";

@@ -32,6 +32,7 @@ const PROPERTIES = {
   "transaction.state.log.num.partitions": "3",
   "share.coordinator.state.topic.num.partitions": "1",
   "holdfast.ack.after": "write",
+  "holdfast.undo.window.ms": "0",
   ...clusterDefaults(BROKER_COUNT),
 };
 

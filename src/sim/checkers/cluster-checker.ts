@@ -361,7 +361,8 @@ export class ClusterChecker {
     this.retention.onCommitted(image);
     const { operator, hasMoves } = this.world.scenario;
     if (operator === undefined && !hasMoves) return;
-    if (operator !== undefined && !acksAfterSync(image)) this.world.isDurable = false;
+    // A request may take effect late. Metadata that nobody has asked for excuses nothing.
+    if (this.world.requested.hasWriteAcks && !acksAfterSync(image)) this.world.isDurable = false;
     for (const name of image.topics.byName.keys())
       if (image.configs.of(ConfigResource.topic, name).get("min.insync.replicas") === "1") this.weakTopics.add(name);
     for (const node of this.world.nodes) if (node.damaged) this.onDamaged(node);

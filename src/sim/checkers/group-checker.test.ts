@@ -5,12 +5,14 @@ import { currentAssignmentRecord, groupEpochRecord, targetEpochRecord } from "..
 import { offsetRecord } from "../../core/groups/group-records.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";
+import { offsetsPartitionsOf } from "../configs/node-properties.js";
 import { SIM_CODECS } from "../ports.js";
+import { scenarioWithoutMoves } from "../scenario.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { ClusterChecker } from "./cluster-checker.js";
 import { ConsumerGroupChecker } from "./consumer-group-checker.js";
 import { type ConsumerChange, LoggedConsumerGroup } from "./consumer-group-log.js";
-import { GroupChecker, OFFSETS_PARTITIONS } from "./group-checker.js";
+import { GroupChecker } from "./group-checker.js";
 import { PartitionChecker } from "./partition-checker.js";
 import { Violation } from "./violation.js";
 
@@ -25,7 +27,8 @@ function checkCommit(generation: number): void {
   const log = new PartitionChecker("offsets");
   const committed = { topics: { byName: new Map([["orders", { id: TOPIC_ID }]]) } };
   const cluster = { committed, checkerNamed: () => log } as unknown as ClusterChecker;
-  const checker = new GroupChecker({ count() {} } as unknown as ScenarioCluster, cluster);
+  const scenario = scenarioWithoutMoves(1);
+  const checker = new GroupChecker({ scenario, count() {} } as unknown as ScenarioCluster, cluster);
   const [memberId, partition, stamp] = ["a", "orders-1", "first"];
   checker.onCommitSent({ group: GROUP, partition, stamp, offset: 7, memberId, generation });
   const assigned = new Map([[TOPIC_ID, new Map([[1, 4]])]]);
@@ -37,7 +40,7 @@ function checkCommit(generation: number): void {
     offsetRecord(GROUP, "orders", 1, { ...position, commitTimestampMs: 1, expireTimestampMs: -1 }),
   ];
   const bytes = buildBatch({ timestamp: 1, baseOffset: 0, leaderEpoch: 0 }, records, SIM_CODECS);
-  checker.onBatches(GROUP_COORDINATOR.partitionOf(GROUP, OFFSETS_PARTITIONS), bytes);
+  checker.onBatches(GROUP_COORDINATOR.partitionOf(GROUP, offsetsPartitionsOf(scenario)), bytes);
   log.truth.append({ base: 0, last: records.length - 1, epoch: 0, crc: 0, bytes: 100, timestamp: 0 });
   assert.equal(checker.committedOffset(GROUP, partition), 7);
 }

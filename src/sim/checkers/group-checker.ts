@@ -1,6 +1,7 @@
 import { equalBytes } from "../../core/base/bytes.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.js";
+import { offsetsPartitionsOf } from "../configs/node-properties.js";
 import type { ScenarioCluster } from "../scenario-cluster.js";
 import type { ClusterChecker } from "./cluster-checker.js";
 import { ConsumerGroupChecker } from "./consumer-group-checker.js";
@@ -15,9 +16,6 @@ import type {
 } from "./probes.js";
 import type { ShadowLog } from "./shadow-log.js";
 import { Violation } from "./violation.js";
-
-/** Number of partitions of `__consumer_offsets` in simulated clusters. */
-export const OFFSETS_PARTITIONS = 2;
 
 /**
  * An offset commit as sent by a member. `stamp` is stored as the commit's metadata and identifies
@@ -119,14 +117,14 @@ export class GroupChecker {
   constructor(world: ScenarioCluster, cluster: ClusterChecker) {
     this.world = world;
     this.cluster = cluster;
-    this.logs = Array.from({ length: OFFSETS_PARTITIONS }, (_, i) => new OffsetsLog(i));
+    this.logs = Array.from({ length: offsetsPartitionsOf(world.scenario) }, (_, i) => new OffsetsLog(i));
     this.consumers = new ConsumerGroupChecker(world);
   }
 
   private getOrCreateGroup(name: string): ExpectedGroupState {
     let group = this.groups.get(name);
     if (group === undefined) {
-      group = new ExpectedGroupState(name, this.logs[GROUP_COORDINATOR.partitionOf(name, OFFSETS_PARTITIONS)]);
+      group = new ExpectedGroupState(name, this.logs[GROUP_COORDINATOR.partitionOf(name, this.logs.length)]);
       this.groups.set(name, group);
     }
     return group;

@@ -1,4 +1,5 @@
 import type { Task } from "../../core/base/tasks.js";
+import { DELETE } from "../../core/metadata/controller/configs.js";
 import { ConfigResource, type PartitionImage } from "../../core/metadata/image.js";
 import { isReassigning } from "../../core/metadata/partition.js";
 import { Apis } from "../../core/protocol/apis.js";
@@ -29,8 +30,13 @@ export const ACTIONS: Record<OperatorAction, (operator: Operator, subject: Subje
   },
 
   "set ack.after"(operator) {
-    const value = operator.random.pick(["write", "fsync", "fsync"]);
-    if (value === "write") operator.world.isDurable = false;
+    const { world, random } = operator;
+    // Without a saved value, a node's file decides, and only `write` is ever in it.
+    const value = random.pick(["write", "fsync", world.scenario.ackAfter === "fsync" ? null : "fsync"]);
+    if (value === "write") {
+      world.requested.hasWriteAcks = true;
+      world.isDurable = false;
+    }
     return setConfig(operator, "", "holdfast.ack.after", value);
   },
 
@@ -59,8 +65,15 @@ export const ACTIONS: Record<OperatorAction, (operator: Operator, subject: Subje
 };
 
 /** Sets a config of a topic, or the cluster's default if `topic` is empty. */
-export function* setConfig(operator: Operator, topic: string, name: string, value: string | number): Task<boolean> {
+/** Sets a config of a topic, or of the cluster if `topic` is empty. A value of null deletes the config. */
+export function* setConfig(
+  operator: Operator,
+  topic: string,
+  name: string,
+  value: string | number | null,
+): Task<boolean> {
   const resourceType = topic === "" ? ConfigResource.broker : ConfigResource.topic;
-  const resources = [{ resourceType, resourceName: topic, configs: [{ name, value: String(value) }] }];
+  const config = value === null ? { name, configOperation: DELETE, value } : { name, value: String(value) };
+  const resources = [{ resourceType, resourceName: topic, configs: [config] }];
   return isAccepted((yield* call(operator, Apis.IncrementalAlterConfigs, 1, { resources }))?.responses[0]);
 }

@@ -29,12 +29,6 @@ const ROUNDS_PER_PURGE = 4;
 const MAX_REFUSALS = 10;
 const DESTROYED: Excuse = "not undone, and a fault may have destroyed the kept copies";
 
-export const UNDO_PROPERTIES = {
-  "holdfast.undo.window.ms": "86400000",
-  "log.retention.check.interval.ms": "500",
-  "log.segment.delete.delay.ms": "1000",
-};
-
 /** Returns the scenario with mistakes and undos. It has no restore of the cluster, which would replace their client. */
 export function withUndo(scenario: Scenario): Scenario {
   return { ...scenario, restore: undefined, hasUndo: true };

@@ -44,6 +44,7 @@ export class FlowCluster extends SimCluster {
       properties: {
         "controller.quorum.voters": `${this.controller.id}@${address}`,
         "holdfast.ack.after": "write",
+        "holdfast.undo.window.ms": "0",
         "min.insync.replicas": "1",
         "offsets.topic.num.partitions": "1",
         "offsets.topic.replication.factor": String(Math.min(3, settings.brokers)),

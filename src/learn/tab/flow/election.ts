@@ -28,7 +28,7 @@ class ElectionCluster extends SimCluster {
   constructor(seed: number) {
     super({ seed, nodeCount: 3, clientCount: 0, network: { ...NETWORK }, disk: DISK, hasExactClocks: true }, false);
     this.program = new BrokerProgram(this, {
-      properties: { "controller.quorum.fetch.timeout.ms": String(FETCH_TIMEOUT_MS) },
+      properties: { "controller.quorum.fetch.timeout.ms": String(FETCH_TIMEOUT_MS), "holdfast.undo.window.ms": "0" },
       feedOf: () => new EventFeed(),
       onCreated: (node, program) => this.programs.set(node, program),
     });
