@@ -109,6 +109,10 @@ test("configs that have no effect in Holdfast can be altered, as in Apache Kafka
   }
   assert.match(rejectionReason(broker, "1", { "principal.builder.class": "my.Builder" })!, /cannot change this config/);
   assert.match(rejectionReason(broker, "1", { "config.providers": "vault" })!, /cannot change this config/);
+  assert.match(
+    rejectionReason(broker, "1", { "sasl.login.refresh.buffer.seconds": "5" })!,
+    /cannot change this config/,
+  );
 });
 
 test("a listener's keystore and truststore can be altered per broker", () => {

@@ -50,6 +50,8 @@ const FIXED_WHILE_RUNNING = new Set([
   "ssl.enabled.protocols",
   "ssl.endpoint.identification.algorithm",
 ]);
+/** Prefix of configs that are also fixed at startup, but whose stored values are no reason to refuse a start. */
+const LOGIN_REFRESH = "sasl.login.refresh.";
 /**
  * Configs that name Java classes. Holdfast cannot run such classes, so it accepts only the class
  * that matches its built-in behaviour.
@@ -310,7 +312,7 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
     if (resource !== "" && WHOLE_CLUSTER_ONLY.has(name)) {
       return `This config can only be updated for the whole cluster, not for one broker: ${name}`;
     }
-    if (isFixedWhileRunning(name, text, definition)) {
+    if (isFixedWhileRunning(name, text, definition) || name.startsWith(LOGIN_REFRESH)) {
       return `A Holdfast broker cannot change this config while it runs: ${name}`;
     }
     const message = invalidValueMessage(definition, name, text);
