@@ -263,11 +263,11 @@ export class LogManager implements CheckpointerOwner {
 
   /** Applies configs that changed while the broker is running. */
   reconfigure(changes: DynamicStorageConfig): void {
-    const { producerIdExpirationMs } = this.config;
+    const { producerIdExpirationMs, cleaner } = this.config;
     this.context.config = { ...this.config, ...changes };
     if (this.config.producerIdExpirationMs < producerIdExpirationMs) this.retention.producerExpiry.hasten();
     this.updateCordoned();
-    this.cleaner.onReconfigured();
+    if (this.config.cleaner.backoffMs !== cleaner.backoffMs) this.cleaner.onBackoffChanged();
   }
 
   private updateCordoned(): void {

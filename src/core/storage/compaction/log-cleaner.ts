@@ -73,8 +73,8 @@ export class LogCleaner implements CompactionOwner, TimerTask {
     this.running?.abort();
   }
 
-  /** Reschedules the next check, because `log.cleaner.backoff.ms` may have changed. */
-  onReconfigured(): void {
+  /** Reschedules the next check, because `log.cleaner.backoff.ms` has changed. */
+  onBackoffChanged(): void {
     if (this.timer === null) return;
     this.timer.cancel();
     this.scheduleCheck(this.context.config.cleaner.backoffMs);
