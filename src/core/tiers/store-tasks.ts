@@ -1,4 +1,5 @@
-import { type Task, wait } from "../base/tasks.js";
+import { sleep, type Task, wait } from "../base/tasks.js";
+import type { Ports } from "../ports/index.js";
 import type { StoreCompletion } from "../ports/remote-store.js";
 
 /** An operating error that ends a task. The task can be tried again later. */
@@ -11,14 +12,30 @@ export function* inStore<T = void>(start: (done: StoreCompletion<T>) => void): T
   return result.value;
 }
 
-/** Spreads transfers over time, so that together they stay within a rate. */
-export class Pace {
-  private freeAtMs = 0;
+/** Longest wait after which a transfer looks at the rate again, in ms. */
+const RECHECK_MS = 1000;
 
-  /** Reserves time for `bytes`. Returns how long the transfer must wait for the earlier ones, in ms. */
-  reserve(bytes: number, bytesPerSecond: number, nowMs: number): number {
-    const startMs = Math.max(nowMs, this.freeAtMs);
-    this.freeAtMs = startMs + (bytes * 1000) / bytesPerSecond;
-    return Math.floor(startMs - nowMs);
+/** Spreads transfers over time, so that together they stay within a rate, which may change while they wait. */
+export class Pace {
+  /** Total size of all transfers, and the part of it that the rate has allowed by `updatedMs`. */
+  private requestedBytes = 0;
+  private allowedBytes = 0;
+  private updatedMs = 0;
+
+  /** Waits until the rate has allowed the earlier transfers. */
+  *wait({ clock, timers }: Ports, bytes: number, currentRate: () => number): Task {
+    const earlierBytes = this.requestedBytes;
+    let waitMs = this.timeUntil(earlierBytes, currentRate(), clock.monotonicMs());
+    this.requestedBytes += bytes;
+    for (; waitMs > 0; waitMs = this.timeUntil(earlierBytes, currentRate(), clock.monotonicMs()))
+      yield* sleep(timers, Math.min(waitMs, RECHECK_MS));
+  }
+
+  /** Returns the time until `totalBytes` are allowed, in ms. */
+  private timeUntil(totalBytes: number, bytesPerSecond: number, nowMs: number): number {
+    const addedBytes = ((nowMs - this.updatedMs) * bytesPerSecond) / 1000;
+    this.allowedBytes = Math.min(this.requestedBytes, this.allowedBytes + addedBytes);
+    this.updatedMs = nowMs;
+    return Math.floor(((totalBytes - this.allowedBytes) * 1000) / bytesPerSecond);
   }
 }

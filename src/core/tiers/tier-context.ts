@@ -1,5 +1,5 @@
 import { contained } from "../base/containment.js";
-import { sleep, type Task, TaskRunner, wait } from "../base/tasks.js";
+import { type Task, TaskRunner, wait } from "../base/tasks.js";
 import type { ConfigValues } from "../config/node-config.js";
 import type { ImageConfigs } from "../metadata/image-configs.js";
 import type { Logger, Ports, Work } from "../ports/index.js";
@@ -93,13 +93,11 @@ export class TierContext {
 
   /** Waits until the broker's limit for this direction allows `bytes` more. */
   *throttle(direction: "copy" | "fetch", bytes: number): Task {
-    const { settings, ports } = this;
-    const limit =
+    const name =
       direction === "copy"
-        ? settings.number("remote.log.manager.copy.max.bytes.per.second")
-        : settings.number("remote.log.manager.fetch.max.bytes.per.second");
-    const waitMs = this.paces[direction].reserve(bytes, limit, ports.clock.monotonicMs());
-    if (waitMs > 0) yield* sleep(ports.timers, waitMs);
+        ? "remote.log.manager.copy.max.bytes.per.second"
+        : "remote.log.manager.fetch.max.bytes.per.second";
+    yield* this.paces[direction].wait(this.ports, bytes, () => this.settings.number(name));
   }
 
   /** Sends a request to a broker. Throws TierError if there is no response. */

@@ -108,6 +108,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private files: DiskFile[] = [];
   private swap: SegmentSwap | null = null;
   private timer: Timer | null = null;
+  /** Bytes that the limit on throughput must still allow after the present pause. */
+  private owedBytes = 0;
   private isSyncing = false;
   private isAborted = false;
   /** Whether a job has ended without a result, so that its thread may still be running. */
@@ -399,14 +401,17 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   /** Continues reading, after a delay if the cleaner's throughput is limited. */
   private continueReading(bytes: number): void {
     const { config, ports } = this.log.context;
-    const waitMs = Math.ceil((bytes * 1000) / config.cleaner.bytesPerSecond);
-    if (waitMs <= 1) this.walk.resume();
-    else this.timer = ports.timers.schedule(waitMs, this);
+    const { bytesPerSecond } = config.cleaner;
+    const waitMs = Math.ceil((bytes * 1000) / bytesPerSecond);
+    // A pause lasts at most a second, because the limit may change.
+    this.owedBytes = waitMs > 1000 ? bytes - bytesPerSecond : 0;
+    if (waitMs > 1) this.timer = ports.timers.schedule(Math.min(waitMs, 1000), this);
+    else this.walk.resume();
   }
 
   onTimer(): void {
     this.timer = null;
-    if (!this.isFinished) this.run(() => this.walk.resume());
+    if (!this.isFinished) this.run(() => this.continueReading(this.owedBytes));
   }
 
   onSegmentEnd(): void {
