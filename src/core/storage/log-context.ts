@@ -48,6 +48,11 @@ export class LogContext {
   hasTiers = false;
   /** Whether the logs belong to a broker, whose partitions give them their topics' configs. */
   hasPartitions = false;
+  /**
+   * Whether `config` and the hold on retention are the cluster's present ones. False until a broker has caught up with
+   * the metadata. Its file and the records that it replays may be outdated, so nothing is discarded by their values.
+   */
+  hasCurrentConfig = true;
   /** Feed for events about validated client batches and compactions; null if there is none. */
   events: EventFeed | null = null;
   readonly repairStats = new RepairStats();

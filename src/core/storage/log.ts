@@ -330,7 +330,8 @@ export class Log implements LocalLog {
   /** Returns whether compaction may have removed the record at `offset`. */
   mayHaveGapAt(offset: number): boolean {
     const { gaps, cleanedOffset } = this.offsets;
-    return gaps.isCompactedAt(offset) || (gaps.isInheritedAt(offset) && (this.config.compact || cleanedOffset > 0));
+    const mayCompact = this.config.compact || (!this.hasTopicConfig && this.topicId !== METADATA_TOPIC_ID);
+    return gaps.isCompactedAt(offset) || (gaps.isInheritedAt(offset) && (mayCompact || cleanedOffset > 0));
   }
 
   /** Removes all records at or above `offset`, and sets them aside. */
@@ -351,10 +352,7 @@ export class Log implements LocalLog {
     onTruncated?.();
   }
 
-  /**
-   * Raises the log start offset. Segments that are completely below it are removed at the next
-   * retention check.
-   */
+  /** Raises the log start offset. Segments that are completely below it are removed at the next retention check. */
   advanceStart(offset: number, reason: StartReason): void {
     assert(offset <= this.appendEndOffset, "a log must not start after its end");
     if (offset <= this.logStartOffset) return;

@@ -170,6 +170,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     logs.context.clockCheck = this.lifecycle.clockCheck;
     logs.context.retention = this.retention;
     logs.context.hasPartitions = true;
+    logs.context.hasCurrentConfig = false;
   }
 
   /** Starts loading the logs while the node joins its quorum. */
@@ -334,6 +335,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 
   onCaughtUp(): void {
     this.isCaughtUp = true;
+    this.parts.logs.context.hasCurrentConfig = true;
     const { moves } = this.replicas;
     const problem = this.indexCache === null ? null : tieredTopicsProblem(this.image, this.indexCache);
     if (problem !== null) this.host.onJoinFailed(problem);

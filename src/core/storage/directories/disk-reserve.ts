@@ -5,6 +5,7 @@ import type { StorageConfig } from "../log-config.js";
 export interface ReserveOwner {
   readonly ports: Ports;
   readonly config: StorageConfig;
+  readonly hasCurrentConfig: boolean;
   readonly tail: { readonly unwrittenBytes: number };
   logsAt(path: string): Iterable<{ readonly hasDirectory: boolean; readonly appendEndOffset: number }>;
   readonly onLowSpace: (() => void) | null;
@@ -124,8 +125,11 @@ export class DiskReserve {
   }
 
   private shortfall(directory: string, wantedBytes: number): Shortfall {
-    const { config, tail } = this.owner;
-    return shortfallOn(this.space(directory), config.diskReserveBytes, wantedBytes + tail.unwrittenBytes);
+    const { config, hasCurrentConfig, tail } = this.owner;
+    const space = this.space(directory);
+    // The cluster's reserve may be smaller, so until it is known, copies free only what the node needs to run.
+    const reserveBytes = hasCurrentConfig ? config.diskReserveBytes : fullBytesOf(space?.totalBytes ?? 0);
+    return shortfallOn(space, reserveBytes, wantedBytes + tail.unwrittenBytes);
   }
 
   private fits(bytes: number, keptFree: number): boolean {
@@ -212,7 +216,11 @@ export function shortfallOn(space: DiskSpace | null, reserveBytes: number, wante
 /** Returns whether a node could not run with the space that is left after `bytes` are written. */
 export function leavesTooLittle({ usableBytes, totalBytes, inodes }: DiskSpace, bytes: number): boolean {
   if (inodes !== undefined && inodes.free < Math.min(FULL_INODES, inodes.total / 20)) return true;
-  return totalBytes > 0 && usableBytes - bytes < Math.min(FULL_BYTES, totalBytes / 20);
+  return totalBytes > 0 && usableBytes - bytes < fullBytesOf(totalBytes);
+}
+
+function fullBytesOf(totalBytes: number): number {
+  return Math.min(FULL_BYTES, totalBytes / 20);
 }
 
 /** Returns the disk space of the file system that holds `directory`, or null if it is unknown. */

@@ -15,8 +15,12 @@ import { StoredJournal } from "../journal/stored-journal.js";
 import type { LogConfig } from "../log-config.js";
 import type { LogContext, LogIdentity } from "../log-context.js";
 import type { LoadCompletion, LogManager } from "../log-manager.js";
+import type { ProducerState } from "../producers/producer-state.js";
 import { setAsideJournaled } from "./cut-records.js";
 import { LogLoader } from "./log-loader.js";
+
+/** Interval at which a load checks whether the config that it waits for has arrived, in ms. */
+const CONFIG_CHECK_MS = 20;
 
 /** A folder in a log directory. */
 export interface FoundFolder {
@@ -40,6 +44,8 @@ export class LoadTask implements TimerTask, DiskCompletion {
   private readonly configOf: ((topic: string, topicId: Uuid) => LogConfig) | null;
   private current: { readonly directory: LogDirectory; readonly loader: LogLoader; readonly record: LogRecord } | null =
     null;
+  /** Producers of the log that is being loaded, or was loaded last; null before the first. */
+  private producers: ProducerState | null = null;
   private readonly journals = new Map<LogDirectory, StoredJournal>();
   /** Names of the logs that have a `-delete` folder. */
   private readonly deletedLogs = new Set<string>();
@@ -134,6 +140,12 @@ export class LoadTask implements TimerTask, DiskCompletion {
     const stepMs = smallSizes?.loadStepMs;
     const until = clock.monotonicMs() + (stepMs === undefined ? this.context.config.loadSliceMs : 0);
     do {
+      // Producers cannot expire before the config is current, and a long history of them might not fit into memory.
+      if (this.producers?.needsTrim === true && !this.context.hasCurrentConfig) {
+        this.context.ports.timers.schedule(CONFIG_CHECK_MS, this);
+        return;
+      }
+      this.producers?.trimExpired(this.context, true);
       if (!this.step()) {
         for (const directory of this.manager.openDirectories)
           if (directory.online) this.guard(directory, () => this.setAsideWithoutLog(directory));
@@ -217,6 +229,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
     const config = this.configOf?.(identity.topic, identity.topicId) ?? this.context.config.logConfig;
     const record = given ?? directory.recordOf(name, identity.topicId, identity.partition);
     this.current = { directory, loader: new LogLoader(this.context, identity, config, { ...record, journal }), record };
+    this.producers = this.current.loader.log.producers;
   }
 
   /** Returns the topic id of a log; null if unknown. Restores a `partition.metadata` that is wrong. */

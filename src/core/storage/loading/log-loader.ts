@@ -178,7 +178,7 @@ export class LogLoader implements LoadPosition {
       return;
     }
     const completed = producers.update(bytes, at, this.context.cursor);
-    producers.trimExpired(this.context);
+    producers.trimExpired(this.context, true);
     if (segment !== null && completed?.isAborted) {
       segment.transactionIndex.append(
         completed.producerId,

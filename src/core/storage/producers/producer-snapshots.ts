@@ -179,12 +179,12 @@ export class ProducerSnapshots {
         this.remove(at);
         continue;
       }
-      const { isClockTrusted, config } = this.context;
+      const { isClockTrusted, hasCurrentConfig, config } = this.context;
       state.restore(
         entries,
         at,
         this.ports.clock,
-        isClockTrusted ? config.producerIdExpirationMs : Number.POSITIVE_INFINITY,
+        isClockTrusted && hasCurrentConfig ? config.producerIdExpirationMs : Number.POSITIVE_INFINITY,
       );
       return;
     }

@@ -101,6 +101,7 @@ type WallClock = Pick<Clock, "wallMs" | "clusterTimeOf">;
 interface ExpiryContext {
   readonly ports: { readonly clock: WallClock };
   readonly config: { readonly producerIdExpirationMs: number };
+  readonly hasCurrentConfig: boolean;
   readonly isClockTrusted: boolean;
 }
 
@@ -414,17 +415,23 @@ export class ProducerState {
     }
   }
 
+  /** Whether there are so many producers that `trimExpired` looks for expired ones. */
+  get needsTrim(): boolean {
+    return this.size >= this.trimSize;
+  }
+
   /**
    * Removes most expired producers. Called while a log's history is copied or replayed, which brings back every
    * producer that it ever had, long before the next periodic check.
    */
-  trimExpired({ ports: { clock }, config, isClockTrusted }: ExpiryContext): void {
-    if (this.size < this.trimSize) return;
+  trimExpired({ ports: { clock }, config, hasCurrentConfig, isClockTrusted }: ExpiryContext, isLoading = false): void {
+    if (!this.needsTrim || !hasCurrentConfig) return;
     const all = [...this.producers()];
-    // At a start, no other node has confirmed the clock yet, so a newer record must confirm the age.
-    const confirmedMs = isClockTrusted
-      ? Number.POSITIVE_INFINITY
-      : all.reduce((ms, { lastTimestamp }) => Math.max(ms, lastTimestamp), 0);
+    // At a start, no other node may have confirmed the clock yet, so a newer record must confirm the age.
+    const confirmedMs =
+      isClockTrusted && !isLoading
+        ? Number.POSITIVE_INFINITY
+        : all.reduce((ms, { lastTimestamp }) => Math.max(ms, lastTimestamp), 0);
     const { producerIdExpirationMs: expirationMs } = config;
     const expired = all.filter(
       (entry) => isExpired(entry, clock, expirationMs) && confirmedMs - entry.lastTimestamp >= expirationMs,

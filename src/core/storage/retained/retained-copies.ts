@@ -24,6 +24,7 @@ interface CopyContext {
   readonly ports: Ports;
   readonly config: StorageConfig;
   readonly retention: RetentionSource;
+  readonly hasCurrentConfig: boolean;
   readonly isClockTrusted: boolean;
   readonly kept: KeptData;
 }
@@ -188,8 +189,9 @@ export class RetainedCopies {
   }
 
   private fateOf(copy: StoredCopy, isOverLimit: boolean, space: CopyFacts["space"]): Fate {
-    const { kept, retention } = this.context;
-    const noted = kept.rules?.factsOf(copy) ?? { topic: "unknown", isPurged: false, isHeld: retention.isHeld };
+    const { kept, retention, hasCurrentConfig } = this.context;
+    const isHeld = retention.isHeld || !hasCurrentConfig;
+    const noted = kept.rules?.factsOf(copy) ?? { topic: "unknown", isPurged: false, isHeld };
     return fateOf({ kind: copy.kind, isUnreadable: copy.isUnreadable, ...noted, isOverLimit, space });
   }
 
