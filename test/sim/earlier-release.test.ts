@@ -135,6 +135,8 @@ class Producer {
  * offset.
  */
 function runTransactions(cluster: StoryCluster): void {
+  const isSettled = (): boolean => stableOffset(cluster) === cluster.log(1, TOPIC).logEndOffset;
+  cluster.until(isSettled, 1000, "the transactions from before the restart have their markers");
   const before = stableOffset(cluster) as number;
   for (const isV2 of [false, true]) {
     const producer = new Producer(cluster, isV2);

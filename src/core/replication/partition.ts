@@ -1,4 +1,4 @@
-import { AssertionError, assert } from "../base/assert.js";
+import { assert } from "../base/assert.js";
 import { fatal } from "../base/containment.js";
 import type { Uuid } from "../base/uuid.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../metadata/image.js";
@@ -23,14 +23,13 @@ import {
 import { RemoteReplica } from "./remote-replica.js";
 import type { ReplicaContext } from "./replica-context.js";
 import { mustResign, nextHighWatermark } from "./replica-rules.js";
+import { assertSynced } from "./synced-check.js";
 import { agreementOf } from "./tombstone-agreement.js";
 import type { TopicStats, TopicStatsTable } from "./topic-stats.js";
 
 /** The part of `ReplicaManager` that a partition uses. */
 export interface PartitionOwner extends ReplicaContext {
   readonly topicStats: TopicStatsTable;
-  /** Whether the metadata promises clients that acknowledged records are synced. */
-  readonly promisesSync: boolean;
   /** Value of `replica.lag.time.max.ms`. */
   readonly maxLagMs: number;
   /** Whether `replica.selector.class` is set, so that consumers may be sent to followers. */
@@ -297,10 +296,7 @@ export class Partition implements LogListener {
     for (const part of this.followerParts) if (part.replica?.inMaximalIsr === false) part.markStale();
   }
 
-  /**
-   * Requests an ISR change. Until the controller responds, the high watermark waits for all
-   * replicas in `maximal`.
-   */
+  /** Requests an ISR change. Until the controller responds, the high watermark waits for all replicas in `maximal`. */
   propose(isr: readonly number[], maximal: readonly number[], cause: string, successor: number = NO_LEADER): void {
     try {
       assert(this.isLeader && this.proposal === null, "only a leader proposes an ISR, and only one at a time");
@@ -381,18 +377,12 @@ export class Partition implements LogListener {
       const offset = nextHighWatermark(this);
       if (offset === log.highWatermark) return;
       assert(log.damage === null, "a damaged log must not commit records");
-      this.assertSynced(log, offset);
+      assertSynced(this, offset);
       log.setHighWatermark(offset);
       this.onHighWatermarkMoved(offset);
     } catch (error) {
       throw this.broken(error, "commit");
     }
-  }
-
-  /** Stops the node before it acknowledges the records below `offset` without a sync that the cluster has promised. */
-  private assertSynced(log: Log, offset: number): void {
-    if (offset <= log.durableOffset || !this.manager.promisesSync) return;
-    throw this.broken(new AssertionError("a durable write must be synced before it is acknowledged"), "commit");
   }
 
   isJoining(replica: RemoteReplica): boolean {
@@ -542,7 +532,7 @@ export class Partition implements LogListener {
   /** Called when `localEndOffset`, `holdfast.ack.after` or `min.insync.replicas` changes. */
   onLocalEndMoved(): void {
     if (this.log === null) return;
-    this.assertSynced(this.log, this.localEndOffset);
+    assertSynced(this, this.localEndOffset);
     if (this.isLeader) {
       this.writeWaits.completeTo(this.localEndOffset, ErrorCode.NONE);
       this.advanceHighWatermark();

@@ -12,7 +12,6 @@ import {
   type PartitionImage,
   parseConfigKey,
 } from "../metadata/image.js";
-import { savedAckAfter } from "../metadata/image-configs.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
 import { directoryOf } from "../metadata/partition.js";
 import { changedNotes, readNote } from "../metadata/undo-notes.js";
@@ -121,10 +120,6 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.repairs = new HoleRepairs(this);
     this.coordinators = new CoordinatorAccess(this);
     this.lagCheck = new LagTimer(this);
-  }
-
-  get promisesSync(): boolean {
-    return savedAckAfter(this.image) === "fsync";
   }
 
   /**

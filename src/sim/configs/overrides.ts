@@ -3,8 +3,7 @@ import { DATA_DIRECTORIES } from "../data-directories.js";
 import { replicationOf, type Scenario } from "../scenario.js";
 import { cleanerProperties } from "../scenario-compaction.js";
 import { journalBytesOf } from "../scenario-journal.js";
-import { SHARE_PROPERTIES } from "../workload/share-group.js";
-import { STREAMS_PROPERTIES } from "../workload/streams-group.js";
+import { SHARE_PROPERTIES, STREAMS_PROPERTIES } from "./group-properties.js";
 
 export type Properties = Readonly<Record<string, string>>;
 

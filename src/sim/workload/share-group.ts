@@ -2,31 +2,12 @@ import { ConfigResource, configKey } from "../../core/metadata/image.js";
 import { Apis } from "../../core/protocol/apis.js";
 import type { CheckedCluster } from "../checkers/cluster-checker.js";
 import { SharePartitionChecker } from "../checkers/share-checker.js";
+import { LOCK_MS } from "../configs/group-properties.js";
 import type { MembersPlan } from "../scenario.js";
 import { type ClusterClient, clientFor } from "./client.js";
 import { MemberSlots } from "./member-slots.js";
 import type { AssignedPartition } from "./share-fetcher.js";
 import { type MemberGroup, ShareMember } from "./share-member.js";
-
-const LOCK_MS = 2000;
-
-/** Broker properties for runs with a share group. */
-export const SHARE_PROPERTIES: Readonly<Record<string, string>> = {
-  "group.share.min.session.timeout.ms": "1000",
-  "group.share.session.timeout.ms": "3000",
-  "group.share.min.heartbeat.interval.ms": "100",
-  "group.share.heartbeat.interval.ms": "500",
-  "group.share.assignment.interval.ms": "300",
-  "group.share.min.record.lock.duration.ms": "1000",
-  "group.share.record.lock.duration.ms": String(LOCK_MS),
-  "group.share.partition.max.record.locks": "200",
-  // No record reaches this limit, so only members finish records.
-  "group.share.max.delivery.count.limit": "25",
-  "share.coordinator.state.topic.num.partitions": "2",
-  "share.coordinator.snapshot.update.records.per.snapshot": "20",
-  "share.coordinator.cold.partition.snapshot.interval.ms": "5000",
-  "share.coordinator.state.topic.prune.interval.ms": "3000",
-};
 
 const GROUP_CONFIGS = [
   { name: "share.auto.offset.reset", configOperation: 0, value: "earliest" },

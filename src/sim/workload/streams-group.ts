@@ -4,17 +4,6 @@ import type { MembersPlan } from "../scenario.js";
 import { MemberSlots } from "./member-slots.js";
 import { type StreamsApplication, StreamsMember } from "./streams-member.js";
 
-/** Broker properties for runs with a streams group. */
-export const STREAMS_PROPERTIES: Readonly<Record<string, string>> = {
-  "group.streams.min.session.timeout.ms": "1000",
-  "group.streams.session.timeout.ms": "3000",
-  "group.streams.min.heartbeat.interval.ms": "100",
-  "group.streams.heartbeat.interval.ms": "300",
-  "group.streams.assignment.interval.ms": "300",
-  "group.streams.initial.rebalance.delay.ms": "300",
-  "group.streams.num.standby.replicas": "1",
-};
-
 const STATEFUL_TASKS = ["1_0", "1_1", "1_2"];
 
 /** Runs a streams group that repartitions the first topic and keeps state. Two members share each process id. */
