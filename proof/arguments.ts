@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import type { EngineName } from "../src/cluster/engine.js";
 import { LIBRARY_NAMES, type LibraryName } from "./clients/libraries.js";
 import { LINK_CONTROLS, LINK_FAULTS } from "./faults/links.js";
-import { CONTROL, FAULTS, QUIET, type Scenario, selectScenarios } from "./scenarios.js";
+import { CONTROL, FAULTS, QUIET, type Scenario, SHIPPED, selectScenarios } from "./scenarios.js";
 import { SITE_NAMES, type SiteName } from "./sites/site.js";
 
 /** Longest soak. The history stays in memory until it is checked. */
@@ -28,7 +28,7 @@ status and, if prometheus is on the PATH, the alerts of deploy/ notice each faul
   --clients LIST         ${LIBRARY_NAMES.join(", ")} (default: those that can run here)
   --minutes N            soak one cluster in the scenarios, for up to ${MAX_MINUTES} minutes
   --volumes ROUNDS       instead of the scenarios, cut real ext4 and XFS volumes this often each
-  --seed N               chooses the victims, the damage and the pairs (default: 1)
+  --seed N               chooses the victims, the damage, the pairs and the overrides (default: 1)
   --upgrade-from COMMIT  where rolling-upgrade starts (default: the previous tag)
   --json                 print the report as JSON
 
@@ -36,6 +36,7 @@ Faults:
 ${listOf([
   ...QUIET.faults,
   ...FAULTS,
+  ...SHIPPED.flatMap(({ faults }) => faults),
   { ...CONTROL, description: "power-loss with holdfast.ack.after=write, which must lose records" },
 ])}
 

@@ -5,17 +5,20 @@ import { pipeline } from "node:stream/promises";
 import { topicExists } from "../src/admin/lookups.js";
 import { parseTopicSpec } from "../src/admin/topics/topic-spec.js";
 import { createTopic } from "../src/admin/topics/topics.js";
+import type { EngineName } from "../src/cluster/engine.js";
 import { SeededRandom } from "../src/core/base/random.js";
 import { messageOf } from "../src/runtime/failure.js";
 import { check } from "./checker/check.js";
 import { PARTITIONS } from "./clients/load.js";
+import { guideConfig } from "./configs/guide.js";
+import { chooseOverrides } from "./configs/overrides.js";
 import { drainGroups, readLog, readOffsets, stopProducers } from "./final-state.js";
 import type { FinalLog, History } from "./history.js";
 import { spreadLeaders } from "./replicas.js";
 import { judge, type Result } from "./result.js";
 import { injectAndHeal, type LaterSigns, leaveClusterHealthy, untilProgress } from "./round.js";
 import { CONTROL, type Scenario } from "./scenarios.js";
-import { BROKER_IDS, type Setup, Testbed } from "./testbed.js";
+import { BROKER_IDS, type Configuration, type Setup, Testbed } from "./testbed.js";
 import { signsOf } from "./watch/signs.js";
 
 /** The life of one cluster, which yields one history. */
@@ -24,6 +27,7 @@ export interface Experiment {
   readonly isControl: boolean;
   /** Whether `status` and the alerts are checked. */
   readonly isWatched: boolean;
+  configuration(engine: EngineName): Configuration;
   topicConfigs(topic: string): Readonly<Record<string, string>>;
   /** Runs before the brokers first start. */
   prepare(bed: Testbed): Promise<void>;
@@ -33,17 +37,28 @@ export interface Experiment {
   conclude?(bed: Testbed): Promise<void>;
 }
 
+/** Returns the guide's configuration with the overrides that `names` need, and the conveniences that `seed` keeps. */
+export function guideWithOverrides(engine: EngineName, names: readonly string[], seed: number): Configuration {
+  return { source: guideConfig, overrides: chooseOverrides(engine, names, new SeededRandom(seed).fork()) };
+}
+
 /** Returns the experiment for a scenario. Its choices do not depend on which other scenarios run. */
 export function experimentOf(scenario: Scenario, seed: number): Experiment {
-  const { name, faults } = scenario;
-  const random = new SeededRandom(Buffer.from(name).reduce((hash, byte) => (hash * 31 + byte) >>> 0, seed));
+  const { name, faults, shipped } = scenario;
+  const ownSeed = Buffer.from(name).reduce((hash, byte) => (hash * 31 + byte) >>> 0, seed);
+  const random = new SeededRandom(ownSeed);
   const victims = random.shuffle([...BROKER_IDS]);
   const isControl = scenario === CONTROL;
   let later: readonly LaterSigns[] = [];
   return {
     name,
     isControl,
-    isWatched: !isControl,
+    // Without overrides, findings would take too long to clear.
+    isWatched: !isControl && shipped === undefined,
+    configuration: (engine) =>
+      shipped === undefined
+        ? guideWithOverrides(engine, [name, ...faults.map((fault) => fault.name)], ownSeed)
+        : { ...shipped, overrides: {} },
     // Small segments roll within seconds. But a roll syncs, which could leave the control nothing to lose.
     topicConfigs: () =>
       isControl
@@ -68,7 +83,7 @@ export function experimentOf(scenario: Scenario, seed: number): Experiment {
 
 export async function runExperiment(experiment: Experiment, setup: Setup): Promise<Result> {
   const { name, isControl } = experiment;
-  const bed = await Testbed.create(setup, isControl ? "write" : "fsync");
+  const bed = await Testbed.create(setup, experiment.configuration(setup.engine));
   try {
     const history = await recordHistory(bed, experiment);
     await bed.killProcesses();
@@ -109,7 +124,7 @@ async function recordHistory(bed: Testbed, experiment: Experiment): Promise<Hist
   } catch (error) {
     onProblem(error);
   }
-  return { events: bed.load.events, logs, offsets };
+  return { events: bed.load.events, logs, offsets, unconsumedTopics: bed.unconsumedTopics };
 }
 
 async function start(bed: Testbed, experiment: Experiment): Promise<void> {

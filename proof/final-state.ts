@@ -29,16 +29,16 @@ export async function stopProducers(bed: Testbed): Promise<void> {
   });
 }
 
-function readRecords(bed: Testbed, isolation: Isolation): Promise<LogRecord[]> {
-  return bed.query("all records to be readable", (admin) => recordsOf(bed, admin, isolation));
+function readRecords(bed: Testbed, topics: readonly string[], isolation: Isolation): Promise<LogRecord[]> {
+  return bed.query("all records to be readable", (admin) => recordsOf(admin, topics, isolation));
 }
 
-async function recordsOf(bed: Testbed, admin: Admin, isolation: Isolation): Promise<LogRecord[]> {
+async function recordsOf(admin: Admin, topics: readonly string[], isolation: Isolation): Promise<LogRecord[]> {
   const ports = await recordPorts();
   const decoder = new TextDecoder();
   const options = { partitions: null, fromBeginning: true, follow: false, isolation };
   const records: LogRecord[] = [];
-  for (const topic of bed.load.topics) {
+  for (const topic of topics) {
     await new RecordReader(admin, topic, ports, options).read(({ partition, offset, value }) => {
       records.push({ partition: `${topic}-${partition}`, offset, value: decoder.decode(value ?? undefined) });
       return true;
@@ -51,7 +51,7 @@ async function recordsOf(bed: Testbed, admin: Admin, isolation: Isolation): Prom
 export async function drainGroups(bed: Testbed): Promise<void> {
   const { events } = bed.load;
   const lastValues = new Map(
-    (await readRecords(bed, "read_committed")).map(({ partition, value }) => [partition, value]),
+    (await readRecords(bed, bed.load.topics, "read_committed")).map(({ partition, value }) => [partition, value]),
   );
   for (const group of workingLibraries(bed).flatMap(({ groups }) => groups)) {
     for (const [partition, value] of lastValues) {
@@ -64,8 +64,8 @@ export async function drainGroups(bed: Testbed): Promise<void> {
 
 /** Makes a broker the leader of all partitions and reads them, because a healthy leader would hide a bad replica. */
 export async function readLog(bed: Testbed, broker: number, isolation: Isolation): Promise<FinalLog> {
-  await placeReplicas(bed, () => ledBy(broker));
-  return { broker, records: await readRecords(bed, isolation) };
+  await placeReplicas(bed, () => ledBy(broker), bed.checkedTopics);
+  return { broker, records: await readRecords(bed, bed.checkedTopics, isolation) };
 }
 
 export function readOffsets(bed: Testbed): Promise<History["offsets"]> {
@@ -80,7 +80,7 @@ export async function readCommittedState(
   bed: Testbed,
   admin: Admin,
 ): Promise<{ records: LogRecord[]; offsets: History["offsets"] }> {
-  const records = await recordsOf(bed, admin, "read_committed");
+  const records = await recordsOf(admin, bed.load.topics, "read_committed");
   records.sort((a, b) => a.partition.localeCompare(b.partition) || a.offset - b.offset);
   // The other groups commit numbers that are no positions, and a restore moves those back to the log's end.
   const groups = bed.load.libraries.flatMap((library) => library.groups);

@@ -68,4 +68,6 @@ export interface History {
   readonly logs: readonly FinalLog[];
   /** Committed offsets at the end, by group and partition. */
   readonly offsets: Readonly<Record<string, Readonly<Record<PartitionName, number>>>>;
+  /** Topics in `logs` to which no group subscribes. */
+  readonly unconsumedTopics?: readonly string[];
 }

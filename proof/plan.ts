@@ -8,6 +8,7 @@ import { tinyDisk } from "../test/support/tiny-disk.js";
 import { pythonSkipReason } from "../test/support/tools.js";
 import type { ProofArguments } from "./arguments.js";
 import { LIBRARY_NAMES, type Library, loadLibrary } from "./clients/libraries.js";
+import { hasHelm } from "./configs/chart.js";
 import type { Need } from "./faults/fault.js";
 import type { Scenario } from "./scenarios.js";
 import { namespaceProblem } from "./sites/isolation.js";
@@ -61,6 +62,7 @@ export async function makePlan(options: ProofArguments): Promise<Plan> {
   if (network === "loopback") skip(needs("namespaces"), "only the kernel can inject the fault, in namespaces");
   if (scenarios.some(needs("mount")) && !(await canMount()))
     skip(needs("mount"), "mounting a tmpfs needs root on Linux");
+  if (scenarios.some(needs("helm")) && !hasHelm()) skip(needs("helm"), "helm is not on the PATH");
   let earlierBuild: string | null = null;
   if (scenarios.some(needs("earlier-build"))) {
     const commit = options.upgradeFrom ?? previousTag();

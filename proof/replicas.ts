@@ -21,7 +21,7 @@ export function activeController(bed: Testbed): Promise<number> {
 
 /** Waits until all brokers respond and all replicas are in sync, including the coordinators'. */
 export async function untilInSync(bed: Testbed): Promise<void> {
-  const topics = [...bed.load.topics, "__consumer_offsets", "__transaction_state"];
+  const topics = [...bed.checkedTopics, "__consumer_offsets", "__transaction_state"];
   await bed.query("all replicas to be in sync", async (admin) => {
     await admin.metadata([]);
     for (const id of BROKER_IDS) await (await admin.broker(id)).call(Apis.Metadata, { topics: [] });

@@ -1,6 +1,10 @@
 import { SeededRandom } from "../src/core/base/random.js";
+import { chartConfig } from "./configs/chart.js";
+import { guideConfig } from "./configs/guide.js";
+import { imageConfig } from "./configs/image.js";
 import { CLIENT_FAULTS } from "./faults/clients.js";
 import { CLOCK_FAULTS } from "./faults/clocks.js";
+import { COLD_RESTART } from "./faults/cold-restart.js";
 import { DISK_FAULTS } from "./faults/disks.js";
 import type { Fault } from "./faults/fault.js";
 import { GRAY_DISK_FAULTS } from "./faults/gray-disks.js";
@@ -12,11 +16,14 @@ import { RETENTION_FAULTS } from "./faults/retention.js";
 import { onRole, ROLES } from "./faults/roles.js";
 import { SATURATION } from "./faults/saturation.js";
 import { STORAGE_FAULTS } from "./faults/storage.js";
+import type { Configuration } from "./testbed.js";
 
 /** A row of the report: one fault, or two that overlap. */
 export interface Scenario {
   readonly name: string;
   readonly faults: readonly Fault[];
+  /** A configuration that runs without any override. By default, the guide's runs with overrides. */
+  readonly shipped?: Omit<Configuration, "overrides">;
 }
 
 const REACHES: readonly Fault["reach"][] = ["none", "victim", "role", "rolling", "majority"];
@@ -39,6 +46,28 @@ export const FAULTS: readonly Fault[] = [
 
 /** A power loss with `holdfast.ack.after=write`. Unless it loses records, `power-loss` proves nothing. */
 export const CONTROL: Scenario = { name: "power-loss-control", faults: [POWER_LOSS] };
+
+/** The same fault on each configuration that Holdfast ships. Only the guide's names the hosts of the namespaces. */
+export const SHIPPED: readonly Scenario[] = [
+  { ...scenarioOf([COLD_RESTART]), shipped: { source: guideConfig } },
+  {
+    ...scenarioOf([
+      {
+        ...COLD_RESTART,
+        name: "chart-power-loss",
+        description: "restart-power-loss with the files of the Helm chart",
+        needs: ["holdfast", "helm"],
+      },
+    ]),
+    shipped: { source: chartConfig, network: "loopback" },
+  },
+  {
+    ...scenarioOf([
+      { ...COLD_RESTART, name: "image-power-loss", description: "restart-power-loss with the image's compose file" },
+    ]),
+    shipped: { source: imageConfig, network: "loopback" },
+  },
+];
 
 const NO_FAULT: Fault = {
   name: "no-fault",
@@ -109,14 +138,15 @@ function coveringPairs(seed: number): Scenario[] {
 
 /** Returns the scenarios that a word of `--scenarios` stands for. Throws if there are none. */
 export function selectScenarios(word: string, seed: number): readonly Scenario[] {
-  if (word === "singles") return [QUIET, ...SINGLES, CONTROL];
+  if (word === "singles") return [QUIET, ...SINGLES, ...SHIPPED, CONTROL];
   if (word === "pairs") return coveringPairs(seed);
   if (word === "all-pairs") return ALL_PAIRS;
-  if (word === QUIET.name) return [QUIET];
-  if (word === CONTROL.name) return [CONTROL];
+  const unpaired = [QUIET, ...SHIPPED, CONTROL].filter(({ name }) => name === word);
+  if (unpaired.length > 0) return unpaired;
   if (word === "networks" || word.includes("@") || isLinkFault(word)) return aimedScenarios(word);
   const faults = word.split("+").map((name) => {
-    if (isLinkFault(name)) throw new Error(`Invalid scenario ${word}: ${name} cannot be part of a pair.`);
+    if (isLinkFault(name) || SHIPPED.some((each) => each.name === name))
+      throw new Error(`Invalid scenario ${word}: ${name} cannot be part of a pair.`);
     const fault = FAULTS.find((each) => each.name === name);
     if (fault === undefined) throw new Error(`Unknown fault: "${name}".`);
     return fault;

@@ -1,11 +1,16 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { Admin } from "../src/admin/admin.js";
 import type { BrokerProcess } from "../src/cluster/broker-process.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { DEFAULT_OPTIONS, LocalCluster } from "../src/cluster/local-cluster.js";
+import { formatProperties } from "../src/core/config/properties.js";
 import { messageOf } from "../src/runtime/failure.js";
+import { MAIN } from "../test/support/main-process.js";
 import type { Library } from "./clients/libraries.js";
-import { CLIENT_TIMEOUT_MS, Load } from "./clients/load.js";
+import { Load } from "./clients/load.js";
+import { type ConfigSource, type Settings, settingsOf, withSettings } from "./configs/node-config.js";
 import { LoopbackSite } from "./sites/loopback-site.js";
 import { NamespaceSite } from "./sites/namespace-site.js";
 import type { Disturbance, Site, SiteName } from "./sites/site.js";
@@ -19,28 +24,6 @@ export const PATIENCE_MS = 240_000;
 const POLL_MS = 200;
 const ADMIN_RETRY_MS = 5_000;
 
-const PROPERTIES: Readonly<Record<string, string>> = {
-  "offsets.topic.num.partitions": "3",
-  "transaction.state.log.num.partitions": "3",
-  "group.consumer.session.timeout.ms": String(CLIENT_TIMEOUT_MS),
-  "group.consumer.min.session.timeout.ms": String(CLIENT_TIMEOUT_MS),
-  "group.consumer.heartbeat.interval.ms": "500",
-  "group.consumer.min.heartbeat.interval.ms": "500",
-  "group.initial.rebalance.delay.ms": "0",
-  "auto.leader.rebalance.enable": "false",
-  // Retention has to run while a clock is wrong.
-  "log.retention.check.interval.ms": "500",
-  // Apache Kafka preallocates its indexes, which would bloat the evidence of a failure.
-  "log.index.size.max.bytes": "131072",
-};
-
-const HOLDFAST_PROPERTIES: Readonly<Record<string, string>> = {
-  "holdfast.sync": "true",
-  // The reports of repaired damage would otherwise last for an hour, and for a month.
-  "holdfast.health.event.ms": "12000",
-  "holdfast.set.aside.retention.ms": "12000",
-};
-
 /** The programs under test. */
 export interface Setup {
   readonly engine: EngineName;
@@ -49,6 +32,14 @@ export interface Setup {
   /** Folder of the build from which brokers are upgraded; null if there is none. */
   readonly earlierBuild: string | null;
   readonly hasPrometheus: boolean;
+}
+
+/** The configs of a cluster's nodes. */
+export interface Configuration {
+  readonly source: ConfigSource;
+  readonly overrides: Settings;
+  /** The only network that the source suits; any by default. */
+  readonly network?: SiteName | undefined;
 }
 
 /** Three broker processes, the clients, and the network between them. */
@@ -63,6 +54,8 @@ export class Testbed {
   readonly mayExit = new Set<number>();
   /** Processes that run in place of the cluster's own, by broker id. */
   readonly substitutes = new Map<number, BrokerProcess>();
+  /** Topics that the checker reads, but the clients do not. */
+  readonly unconsumedTopics: string[] = [];
   readonly cleanUps: (() => unknown)[] = [];
   /** Null unless `watch` was called. */
   operator: Operator | null = null;
@@ -75,19 +68,42 @@ export class Testbed {
   }
 
   /** Returns a testbed whose brokers are not running, so that faults can prepare their first start. */
-  static async create(setup: Setup, ackAfter: "fsync" | "write"): Promise<Testbed> {
-    const own = { ...HOLDFAST_PROPERTIES, "holdfast.ack.after": ackAfter };
+  static async create(setup: Setup, configuration: Configuration): Promise<Testbed> {
     const cluster = await LocalCluster.launch({
       ...DEFAULT_OPTIONS,
       engine: setup.engine,
       anyPort: true,
       consolePort: null,
       advertise: [{ bind: HOST, host: HOST }],
-      properties: setup.engine === "holdfast" ? { ...PROPERTIES, ...own } : PROPERTIES,
     });
     await Promise.all(cluster.brokers.map((broker) => broker.kill()));
-    const site = await (setup.network === "namespaces" ? NamespaceSite : LoopbackSite).create(cluster);
-    return new Testbed(setup, cluster, site);
+    // A broker that was quick enough has stored the settings of a test cluster.
+    if (setup.engine === "holdfast") for (const id of BROKER_IDS) await cluster.wipe(id);
+    const network = configuration.network ?? setup.network;
+    const site = await (network === "namespaces" ? NamespaceSite : LoopbackSite).create(cluster);
+    const bed = new Testbed(setup, cluster, site);
+    for (const broker of cluster.brokers) bed.configure(broker, configuration);
+    return bed;
+  }
+
+  /** Replaces the config and the command that the test cluster has given a broker. */
+  private configure(broker: BrokerProcess, { source, overrides }: Configuration): void {
+    const { id, configFile } = broker.plan;
+    const { directory, clusterId } = this.cluster.plan;
+    const folder = join(directory, "config", `node-${id}`);
+    mkdirSync(folder);
+    const shipped = source(id, folder);
+    const settings = { ...this.site.adapt(broker.plan, settingsOf(shipped)), ...overrides };
+    const { file, environment, args } = withSettings(shipped, settings);
+    writeFileSync(configFile, formatProperties(file ?? {}));
+    if (this.setup.engine === "kafka") return;
+    const options = [...args, ...(file === null ? [] : ["--config", configFile]), "--cluster-id", clusterId];
+    broker.command = { file: process.execPath, args: [MAIN, "serve", ...options], env: environment };
+  }
+
+  /** The topics whose records are checked. */
+  get checkedTopics(): string[] {
+    return [...this.load.topics, ...this.unconsumedTopics];
   }
 
   /** Starts Prometheus, if it is installed. The operator looks from the first round on. */

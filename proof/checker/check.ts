@@ -11,14 +11,14 @@ import { collectWrites } from "./writes.js";
  * the faults. Throws if the history is invalid.
  */
 export function check(history: History): Anomaly[] {
-  const { events, logs } = history;
+  const { events, logs, unconsumedTopics = [] } = history;
   if (logs.length === 0) throw new Error("Invalid history: there is no final log.");
   const writes = collectWrites(events);
   const anomalies = [
     ...logs.flatMap((log) => [...checkCompleteness(log, writes), ...checkRecords(log, writes)]),
     ...checkReplicas(logs),
     ...checkReads(events, logs[0], writes),
-    ...checkDelivery(events, logs[0]),
+    ...checkDelivery(events, logs[0], unconsumedTopics),
     ...checkGroupOffsets(history),
     ...checkTransactionOffsets(history, logs[0], writes),
   ];

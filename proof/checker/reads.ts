@@ -33,16 +33,21 @@ export function* checkReads(events: readonly Event[], log: FinalLog, writes: Wri
   }
 }
 
-/** Checks that each group has received every record of the final log. */
-export function* checkDelivery(events: readonly Event[], log: FinalLog): Iterable<Anomaly> {
+/** Checks that each group has received every record of the final log, except those in `unconsumedTopics`. */
+export function* checkDelivery(
+  events: readonly Event[],
+  log: FinalLog,
+  unconsumedTopics: readonly string[],
+): Iterable<Anomaly> {
   const groups = new Map<string, Set<string>>();
   for (const event of events) {
     if (event.type !== "assigned" && event.type !== "read") continue;
     const values = groups.get(event.client) ?? new Set();
     groups.set(event.client, event.type === "read" ? values.add(event.value) : values);
   }
+  const consumed = log.records.filter(({ partition }) => !unconsumedTopics.includes(partition.replace(/-\d+$/, "")));
   for (const [group, values] of groups) {
-    for (const record of log.records)
+    for (const record of consumed)
       if (!values.has(record.value))
         yield { kind: "unseen-record", text: `${group} never read ${describeRecord(record)}` };
   }

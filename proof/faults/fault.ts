@@ -2,8 +2,8 @@ import type { SeededRandom } from "../../src/core/base/random.js";
 import type { Testbed } from "../testbed.js";
 import type { Noticing } from "../watch/signs.js";
 
-/** A requirement of a fault: Holdfast's brokers, the right to mount, a real network, or a build to upgrade from. */
-export type Need = "holdfast" | "mount" | "namespaces" | "earlier-build";
+/** A requirement of a fault: Holdfast's brokers, the right to mount, a real network, a build to upgrade from, or Helm. */
+export type Need = "holdfast" | "mount" | "namespaces" | "earlier-build" | "helm";
 
 export interface Injection {
   /** Description of the fault's effect, as it was observed. */

@@ -27,9 +27,8 @@ async function roll(bed: Testbed, first: number): Promise<Injection> {
 function useEarlierBuild({ cluster, setup, substitutes }: Testbed): void {
   if (setup.earlierBuild === null) throw new Error("There is no build to upgrade from.");
   for (const id of BROKER_IDS) {
-    const { plan, environment } = cluster.broker(id);
-    const command = cluster.engine.command(plan);
-    const args = command.args.with(0, join(setup.earlierBuild, "dist", "program", "main.cjs"));
+    const { plan, environment, command } = cluster.broker(id);
+    const args = command.args.with(0, join(setup.earlierBuild, "bin", "holdfast.js"));
     const earlier = new BrokerProcess(plan, { ...command, args }, cluster.guardian);
     Object.assign(earlier.environment, environment);
     substitutes.set(id, earlier);

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { presetGrants } from "../../src/admin/access/acl-presets.js";
 import { createAcls } from "../../src/admin/access/acls.js";
@@ -10,26 +10,16 @@ import { securedRuntime } from "../../src/admin/client/client-security.js";
 import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.js";
 import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/security/certificates.js";
 import { CLIENT_MECHANISM, javaSettings } from "../../src/cluster/security/cluster-security.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { repositoryRoot } from "../../test/support/repository.js";
 import type { Login } from "../clients/settings.js";
+import type { Settings } from "../configs/node-config.js";
 
-const GUIDE = "docs/guide/three-machines.md";
 export const PORTS = { client: 9092, replication: 9093, controller: 9094 } as const;
 
 export function hostName(id: number): string {
   return `kafka-${id}`;
 }
 
-/** Returns the server.properties that the guide gives a node. */
-export function guideProperties(id: number): string {
-  const guide = readFileSync(join(repositoryRoot(), GUIDE), "utf8");
-  const text = /server\.properties' <<EOF\r?\n(.*?\n)EOF/s.exec(guide)?.[1];
-  if (text === undefined) throw new Error(`${GUIDE} no longer writes server.properties with <<EOF.`);
-  return text.replaceAll("$n", String(id));
-}
-
-/** The configs, certificates, users and ACLs of a cluster that follows the guide. */
+/** The certificates, users and ACLs of a cluster that follows the guide. */
 export class Deployment {
   private readonly authority = new CertificateAuthority("Holdfast CA");
   /** A certificate like the nodes' own, which makes its owner a super user on the replication port. */
@@ -47,23 +37,21 @@ export class Deployment {
     "ssl.keystore.certificate.chain": this.nodeKey.certificate,
   });
 
-  /** Replaces a broker's config file. */
-  configure(plan: ClusterPlan, { id, configFile, dataDir, httpPort }: BrokerPlan): void {
+  /** Stores a node's certificates. Returns the settings whose paths and addresses differ from the guide's. */
+  install(plan: Pick<ClusterPlan, "directory" | "host">, { id, dataDir, httpPort }: BrokerPlan): Settings {
     const { key, certificate } = this.authority.issue("node", [hostName(id)]);
     const store = (name: string, text: string): string => {
       const path = join(plan.directory, "config", name);
       writeFileSync(path, text, { mode: 0o600 });
       return path;
     };
-    const own = formatProperties({
+    return {
       "log.dirs": dataDir,
       "ssl.keystore.location": store(`node-${id}.pem`, key + certificate),
       "ssl.truststore.location": store("ca.pem", this.authority.certificate),
       // A broker accepts disk faults and power cuts only on a loopback address.
       "http.listeners": `${plan.host}:${httpPort}`,
-      ...plan.properties,
-    });
-    writeFileSync(configFile, guideProperties(id) + own);
+    };
   }
 
   /** Creates the users. The application may use only the topics, groups and transactional ids with these prefixes. */

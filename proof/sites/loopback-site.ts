@@ -1,9 +1,10 @@
-import { appendFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import type { BrokerCommand } from "../../src/cluster/engine.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { brokerProperties } from "../../src/cluster/plan.js";
+import type { BrokerPlan } from "../../src/cluster/plan.js";
+import type { Settings } from "../configs/node-config.js";
 import { ClientProxy } from "./client-proxy.js";
+import { loopbackSettings } from "./loopback-settings.js";
 import type { ClientLoss, Disturbance, Site } from "./site.js";
 
 /** Plaintext brokers on the loopback address. They inject partitions themselves, and proxies disturb the clients. */
@@ -14,27 +15,27 @@ export class LoopbackSite implements Site {
   readonly clientAccess: Site["clientAccess"];
   private readonly cluster: LocalCluster;
   private readonly proxies: readonly ClientProxy[];
+  /** The proxies' addresses, which the brokers advertise to the clients. */
+  private readonly addresses: readonly string[];
 
-  private constructor(cluster: LocalCluster, proxies: readonly ClientProxy[], servers: string) {
+  private constructor(cluster: LocalCluster, proxies: readonly ClientProxy[], addresses: readonly string[]) {
+    this.addresses = addresses;
     this.cluster = cluster;
     this.proxies = proxies;
     this.adminServers = cluster.bootstrapServers;
-    this.clientAccess = { servers, login: null };
+    this.clientAccess = { servers: addresses.join(), login: null };
   }
 
-  /** Starts the proxies, and makes the stopped brokers advertise them to the clients. */
+  /** Starts the proxies. */
   static async create(cluster: LocalCluster): Promise<LoopbackSite> {
     const { host, brokers } = cluster.plan;
     const proxies = brokers.map(() => new ClientProxy());
-    const addresses: string[] = [];
-    for (const [index, broker] of brokers.entries()) {
-      const [port] = broker.advertisedPorts;
-      const address = await proxies[index].listen(host, port);
-      addresses.push(address);
-      const listeners = brokerProperties(cluster.plan, broker)["advertised.listeners"];
-      appendFileSync(broker.configFile, `advertised.listeners=${listeners.replace(`${host}:${port}`, address)}\n`);
-    }
-    return new LoopbackSite(cluster, proxies, addresses.join());
+    const addresses = brokers.map(({ advertisedPorts: [port] }, index) => proxies[index].listen(host, port));
+    return new LoopbackSite(cluster, proxies, await Promise.all(addresses));
+  }
+
+  adapt(broker: BrokerPlan, given: Settings): Settings {
+    return loopbackSettings(given, this.cluster.plan, broker, this.addresses[broker.id - 1]);
   }
 
   place(_host: unknown, command: BrokerCommand): BrokerCommand {

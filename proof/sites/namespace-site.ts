@@ -6,7 +6,8 @@ import { waitForBrokers } from "../../src/admin/readiness.js";
 import type { BrokerProcess } from "../../src/cluster/broker-process.js";
 import type { BrokerCommand } from "../../src/cluster/engine.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { MAIN } from "../../test/support/main-process.js";
+import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.js";
+import type { Settings } from "../configs/node-config.js";
 import { Deployment, hostName, PORTS } from "./deployment.js";
 import { Machine, onRouter } from "./machine.js";
 import { NameServer } from "./name-server.js";
@@ -25,9 +26,11 @@ export class NamespaceSite implements Site {
   /** The nodes' machines, in the order of their ids. */
   readonly nodes: readonly Machine[];
   private readonly clients: Machine;
+  private readonly plan: ClusterPlan;
   private readonly deployment = new Deployment();
 
-  private constructor(nodes: readonly Machine[], clients: Machine) {
+  private constructor(plan: ClusterPlan, nodes: readonly Machine[], clients: Machine) {
+    this.plan = plan;
     this.nodes = nodes;
     this.clients = clients;
     this.adminServers = nodes.map((_, index) => `${hostName(index + 1)}:${PORTS.client}`).join();
@@ -36,16 +39,13 @@ export class NamespaceSite implements Site {
     this.clientAccess = { servers: this.adminServers, login: this.deployment.application };
   }
 
-  /** Creates the machines, and makes the stopped brokers start as the guide does. Call `enterIsolation` first. */
-  static async create({ brokers, plan }: LocalCluster): Promise<NamespaceSite> {
+  /** Creates the machines. Call `enterIsolation` first. */
+  static async create({ plan }: LocalCluster): Promise<NamespaceSite> {
     const nodes = await Promise.all(plan.brokers.map(({ id }) => Machine.create(id)));
-    const site = new NamespaceSite(nodes, await Machine.create(CLIENTS_SUBNET));
+    const site = new NamespaceSite(plan, nodes, await Machine.create(CLIENTS_SUBNET));
     await site.names.start();
-    for (const broker of brokers) {
-      const { id, httpPort } = broker.plan;
+    for (const { id, httpPort } of plan.brokers) {
       site.publish(id);
-      site.deployment.configure(plan, broker.plan);
-      broker.command = { ...broker.command, args: [MAIN, "serve", ...broker.command.args.slice(1)] };
       if (httpPort !== null) await site.node(id).forwardLoopback(httpPort);
     }
     return site;
@@ -58,6 +58,10 @@ export class NamespaceSite implements Site {
   /** Gives the name server a node's current address. */
   publish(id: number): void {
     this.names.addresses.set(hostName(id), this.node(id).address);
+  }
+
+  adapt(broker: BrokerPlan, given: Settings): Settings {
+    return { ...given, ...this.deployment.install(this.plan, broker) };
   }
 
   place(host: number | "clients", command: BrokerCommand): BrokerCommand {

@@ -2,7 +2,9 @@ import type { Socket } from "node:net";
 import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
 import type { BrokerProcess } from "../../src/cluster/broker-process.js";
 import type { BrokerCommand } from "../../src/cluster/engine.js";
+import type { BrokerPlan } from "../../src/cluster/plan.js";
 import type { ClientSettings } from "../clients/settings.js";
+import type { Settings } from "../configs/node-config.js";
 
 export const SITE_NAMES = ["namespaces", "loopback"] as const;
 export type SiteName = (typeof SITE_NAMES)[number];
@@ -25,6 +27,8 @@ export interface Site {
   /** The same login, as properties of a Java client. */
   readonly adminSettings: Readonly<Record<string, string>>;
   readonly clientAccess: Pick<ClientSettings, "servers" | "login">;
+  /** Returns a node's settings with the paths, addresses and security of this site. Changes nothing else. */
+  adapt(broker: BrokerPlan, given: Settings): Settings;
   /** Returns a command that runs on a broker's machine, or on that of the clients. */
   place(host: number | "clients", command: BrokerCommand): BrokerCommand;
   /** Waits until the clients can work with the brokers, which have just started. */

@@ -1,14 +1,15 @@
-import { appendFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
+import type { EngineName } from "../../src/cluster/engine.js";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { COMPACTED_TOPIC, compactedConfigs, untilCompacted } from "../compaction.js";
-import type { Experiment } from "../experiment.js";
+import { SOAK_MEMORY_MEGABYTES } from "../configs/overrides.js";
+import { type Experiment, guideWithOverrides } from "../experiment.js";
 import type { Fault } from "../faults/fault.js";
 import { ROLLING_UPGRADE } from "../faults/operations.js";
 import { readLog } from "../final-state.js";
 import { injectAndHeal, leaveClusterHealthy, untilProgress } from "../round.js";
 import type { Scenario } from "../scenarios.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
+import { BROKER_IDS, type Configuration, type Testbed } from "../testbed.js";
 import { Backups } from "./backups.js";
 import { ExpiringTopic } from "./expiring-topic.js";
 import { findLeaks, peakMegabytes, type Sample, sampleProcess } from "./resources.js";
@@ -19,7 +20,6 @@ export const SPARED = 1;
 /** The only broker that loses data, because Apache Kafka may leave damage unnoticed. */
 const DAMAGED = 3;
 const INTACT = 2;
-const MEMORY_LIMIT_MEGABYTES = 384;
 /** Shares of the soak's duration: the calm after each round, the retention of the expiring topic, a backup's base. */
 const CALM_SHARE = 1 / 120;
 const RETENTION_SHARE = 1 / 12;
@@ -67,6 +67,7 @@ export class Soak implements Experiment {
   private readonly scenarios: readonly Scenario[];
   private readonly hasUpgrade: boolean;
   private readonly minutes: number;
+  private readonly seed: number;
   private readonly random: SeededRandom;
   private readonly onProgress: (text: string) => void;
   /** Null with Apache Kafka. */
@@ -77,8 +78,14 @@ export class Soak implements Experiment {
     this.scenarios = scenarios.filter((scenario) => !isUpgrade(scenario));
     this.hasUpgrade = scenarios.some(isUpgrade);
     this.minutes = minutes;
+    this.seed = seed;
     this.random = new SeededRandom(seed);
     this.onProgress = onProgress;
+  }
+
+  configuration(engine: EngineName): Configuration {
+    const faults = this.scenarios.flatMap((scenario) => scenario.faults.map(({ name }) => name));
+    return guideWithOverrides(engine, [this.name, ...faults], this.seed);
   }
 
   /** Each segment takes descriptors, so the topics that grow keep few. Compaction merges the closed ones. */
@@ -92,10 +99,7 @@ export class Soak implements Experiment {
     for (const fault of new Set(this.scenarios.flatMap(({ faults }) => faults)))
       for (const id of [INTACT, DAMAGED]) await fault.prepare?.(bed, id);
     if (this.hasUpgrade) await ROLLING_UPGRADE.prepare?.(bed, SPARED);
-    if (bed.setup.engine === "kafka") return;
-    this.backups = new Backups(bed);
-    for (const { plan } of bed.cluster.brokers)
-      appendFileSync(plan.configFile, `holdfast.memory.limit.bytes=${MEMORY_LIMIT_MEGABYTES * 2 ** 20}\n`);
+    if (bed.setup.engine === "holdfast") this.backups = new Backups(bed);
   }
 
   async disturb(bed: Testbed): Promise<void> {
@@ -159,8 +163,8 @@ export class Soak implements Experiment {
     const pids = BROKER_IDS.flatMap((id) => bed.broker(id).pid ?? []);
     this.samples.push(sampleProcess(pids[BROKER_IDS.indexOf(SPARED)], minute));
     const peak = Math.max(...pids.map(peakMegabytes));
-    if (bed.setup.engine === "holdfast" && peak > Math.max(MEMORY_LIMIT_MEGABYTES, this.figures.peakMegabytes))
-      bed.problems.push(`A broker used ${peak} MB, although its limit is ${MEMORY_LIMIT_MEGABYTES} MB.`);
+    if (bed.setup.engine === "holdfast" && peak > Math.max(SOAK_MEMORY_MEGABYTES, this.figures.peakMegabytes))
+      bed.problems.push(`A broker used ${peak} MB, although its limit is ${SOAK_MEMORY_MEGABYTES} MB.`);
     this.figures.peakMegabytes = Math.max(peak, this.figures.peakMegabytes);
   }
 

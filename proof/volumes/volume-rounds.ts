@@ -1,13 +1,14 @@
 import { randomUUID } from "node:crypto";
-import { appendFileSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import type { EngineName } from "../../src/cluster/engine.js";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { compactedConfigs, untilCompacted } from "../compaction.js";
-import type { Experiment } from "../experiment.js";
+import { type Experiment, guideWithOverrides } from "../experiment.js";
 import { ledBy, spreadLeaders, untilInSync } from "../replicas.js";
 import { INJECTOR, untilProgress, untilWrites } from "../round.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
+import { BROKER_IDS, type Configuration, type Testbed } from "../testbed.js";
 import { type FileSystem, Volume } from "./volume.js";
 
 /** Longest time between a write-back and the cut, and between the starts of two brokers, in ms. */
@@ -31,6 +32,7 @@ export class VolumeRounds implements Experiment {
   private readonly volumes: Volume[] = [];
   private readonly fileSystem: FileSystem;
   private readonly rounds: number;
+  private readonly seed: number;
   private readonly random: SeededRandom;
   private readonly onProgress: (text: string) => void;
 
@@ -38,8 +40,13 @@ export class VolumeRounds implements Experiment {
     this.name = `volumes-${fileSystem}`;
     this.fileSystem = fileSystem;
     this.rounds = rounds;
+    this.seed = seed;
     this.random = new SeededRandom(seed);
     this.onProgress = onProgress;
+  }
+
+  configuration(engine: EngineName): Configuration {
+    return guideWithOverrides(engine, ["volumes"], this.seed);
   }
 
   /** A roll syncs, so the segments are large enough to leave most writes to the journal. */
@@ -58,7 +65,6 @@ export class VolumeRounds implements Experiment {
       await volume.writeBack();
       rmSync(plan.dataDir, { recursive: true, force: true });
       symlinkSync(join(volume.path, "data"), plan.dataDir);
-      appendFileSync(plan.configFile, "log.cleaner.backoff.ms=300\n");
       environment.PROOF_BOOT_ID = randomUUID();
       environment.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("boot-id.js", import.meta.url)}`;
     }

@@ -25,6 +25,13 @@ test("the proof kills a leader under load, finds no anomaly, notices the fault, 
   );
 });
 
+test("the guide's configuration loses no record in a power loss after a rolling restart", { skip }, () => {
+  const args = [PROOF, "--scenarios", "restart-power-loss", "--clients", "kafkajs", "--network", "loopback"];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  assert.equal(status, 0, stdout + stderr);
+  assert.match(stdout, /^1 passed, 0 failed$/m);
+});
+
 test("the guide's cluster creates a topic and loses its controller while no name resolves", {
   skip: namespaceProblem() ?? false,
 }, () => {

@@ -158,3 +158,10 @@ test("a restored moment may lack only what was promised after it, and has nothin
   assert.equal(kindsAt(2, [stored(1), stored(2)], "|", 1), "");
   assert.equal(kindsAt(4, [stored(1), stored(2)], "|", 1), "wrong-offset");
 });
+
+test("a topic without consumers can lose records, but no group has to read it", () => {
+  const kinds = (logs: string): AnomalyKind[] =>
+    check({ ...history([a, assigned("u-0")], logs), unconsumedTopics: ["t"] }).map(({ kind }) => kind);
+  assert.deepEqual(kinds("a"), []);
+  assert.deepEqual(kinds(""), ["lost-record"]);
+});

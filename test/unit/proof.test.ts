@@ -7,7 +7,6 @@ import type { Event } from "../../proof/history.js";
 import { formatReport } from "../../proof/report.js";
 import { type Findings, judge } from "../../proof/result.js";
 import { FAULTS, selectScenarios } from "../../proof/scenarios.js";
-import { guideProperties, hostName, PORTS } from "../../proof/sites/deployment.js";
 import { findLeaks } from "../../proof/soak/resources.js";
 import { BROKER_DOWN, missingSigns, type Sighting, sightingText, wrongBlame } from "../../proof/watch/signs.js";
 import { read } from "../house/source.js";
@@ -113,10 +112,6 @@ test("the report names the network faults that stalled even the faster client fo
   assert.match(formatReport({ ...report, results }), /in 1 of 2 network scenarios.\n {2}reset@follower: 11.0 s\n\n/);
 });
 
-test("the proof finds the guide's configs, with the names and ports that its faults use", () => {
-  for (const port of Object.values(PORTS)) assert.ok(guideProperties(2).includes(`://${hostName(2)}:${port}`));
-});
-
 test("every fault says which findings and alerts show it, or why the cluster stays healthy", () => {
   const rules = read("deploy/alerts.yml");
   for (const { name, noticed, reach } of FAULTS) {
@@ -153,6 +148,7 @@ test("the proof says what is wrong with an argument", () => {
     "--scenarios kill@leader": /a role needs one of partition,/,
     "--scenarios reset@leader+kill": /on its own/,
     "--scenarios kill+reset": /reset cannot be part of a pair/,
+    "--scenarios kill+chart-power-loss": /chart-power-loss cannot be part of a pair/,
     "--network real": /namespaces or loopback/,
     "--network namespaces --engine kafka": /only with --network loopback/,
     "--engine other": /holdfast or kafka/,
