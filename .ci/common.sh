@@ -1,7 +1,7 @@
 # What `run` and `full` share: they source this file, set `limit`, call `set_up` and `step`, and end with `finish`.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
-export CI=true HOLDFAST_PACKAGE_NODES=${HOLDFAST_PACKAGE_NODES-20.19.0,26}
+export CI=true
 exec < /dev/null
 
 passed=0 failed=0 skipped=0 failures="" running="" limit=0

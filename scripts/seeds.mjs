@@ -6,17 +6,15 @@ import { join } from "node:path";
 export const DRAWN_SEED = Number(process.env.HOLDFAST_TEST_SEED || randomInt(1e6, 1e9));
 
 /** Returns the command that runs `count` of the simulator's seeds, starting at `from`. `more` has further options. */
-export function seedBatch(from, count, isRecorded = false, more = []) {
+export function seedBatch(from, count, more = []) {
   const options = [...more, "--from", String(from), "--seeds", String(count)];
   const repeat = `npm run sim -- ${options.join(" ")}`;
-  const args = simulatorArguments(isRecorded ? [...options, "--record"] : options);
+  const args = simulatorArguments(options);
   return { name: `seeds ${from} to ${from + count - 1}`, args, count, repeat };
 }
 
 /** Returns Node's arguments for the simulator. Parallel garbage collection would take cores from other processes. */
 export function simulatorArguments(options) {
-  if (options.includes("--record"))
-    return [join("scripts", "parts.mjs"), "simulate", ...options.filter((word) => word !== "--record")];
   const program = options.includes("--backups") ? "test/sim/backup-search/main.js" : "src/cli/sim.js";
   return ["--single-threaded-gc", join("dist", program), ...options];
 }

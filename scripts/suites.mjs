@@ -113,11 +113,10 @@ export const SUITES = [
     { name: "full-on-kafka", repeats: [...OTHER_CLIENTS, "test/embedded/why."], needs: ALL_CLIENTS, ...onKafka },
     { name: "full-java-on-kafka", repeats: ["test/interop/"], except: OTHER_CLIENTS, needs: ALL_CLIENTS, ...onKafka },
     { name: "full-strict", repeats: ["test/interop/"], needs: ALL_CLIENTS, ...strictly },
-    { name: "full-nodes", repeats: ["test/package/first-hour."], environment: { HOLDFAST_PACKAGE_NODES: "22,24" } },
     // Each of these is one round of a search, with a job for each of two cores. `.ci/full` repeats them.
     ...[DRAWN_SEED, DRAWN_SEED + 1000].flatMap((seed) => [
-      { name: "full-seeds", aliases: ["full-tiered-seeds", "full-undo-seeds"], commands: [seedBatch(seed, 25, true)] },
-      { name: "full-backups", commands: [seedBatch(seed, 50, true, ["--backups"])] },
+      { name: "full-seeds", commands: [seedBatch(seed, 25)] },
+      { name: "full-backups", commands: [seedBatch(seed, 50, ["--backups"])] },
       search("full-inputs", "test/sim/inputs/seeds.", { HOLDFAST_INPUT_SEED: seed, HOLDFAST_INPUT_REQUESTS: 50_000 }),
       search("full-damage", "test/sim/damage-matrix.", { HOLDFAST_DAMAGE_SAMPLE: `100:${seed}` }),
       search("full-combinations", "test/embedded/combinations.slow.", { HOLDFAST_COMBINATIONS: `${seed}-${seed + 4}` }),

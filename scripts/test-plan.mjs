@@ -5,9 +5,9 @@ import { root } from "./build.mjs";
 import { COVERAGE, GATE_STAGES, ownerOf } from "./suites.mjs";
 
 /** Returns whether a suite is selected by its name or stage, or by its family, such as "interop" for "interop-go". */
-export function isNamed({ name, stage, aliases = [] }, names) {
+export function isNamed({ name, stage }, names) {
   const family = /^(interop|platform|bindings)-/.exec(name)?.[1];
-  return [name, stage, GATE_STAGES.includes(stage) && "gate", family, ...aliases].some((each) => names.includes(each));
+  return [name, stage, GATE_STAGES.includes(stage) && "gate", family].some((each) => names.includes(each));
 }
 
 /** Returns those of `files` that a suite runs. */

@@ -1,9 +1,10 @@
-# Every night: the parts of .ci/full, each as a job.
+# Every night, and for a release: the parts of .ci/full, each as a job.
 name: Full
 on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+  workflow_call:
 permissions:
   contents: read
 jobs:

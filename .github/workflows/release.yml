@@ -1,4 +1,4 @@
-# Builds every form. For a tag, it attaches them to a draft release, and publishes them where the owner has set addresses.
+# Runs all checks and builds every form. For a tag, it attaches them to a draft release, and publishes them where the owner has set addresses.
 name: Release
 on:
   push:
@@ -10,15 +10,8 @@ defaults:
   run:
     shell: bash
 jobs:
-  gate:
-    name: ${{ matrix.stage }}
-    strategy:
-      fail-fast: false
-      matrix:
-        stage: [broker, clients, ship]
-    uses: ./.github/workflows/check.yml
-    with:
-      command: .ci/run ${{ matrix.stage }}
+  checks:
+    uses: ./.github/workflows/full.yml
 
   packages:
     runs-on: ubuntu-latest
@@ -123,7 +116,7 @@ jobs:
 
   draft:
     if: github.ref_type == 'tag'
-    needs: [gate, packages, platforms, jars]
+    needs: [checks, packages, platforms, jars]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
@@ -133,13 +126,14 @@ jobs:
         with:
           merge-multiple: true
       - run: sha256sum -- * > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md." ./*
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md. All checks have passed on this commit: $LOGS" ./*
         env:
+          LOGS: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
           GH_TOKEN: ${{ github.token }}
 
   site:
     if: github.ref_type == 'tag'
-    needs: gate
+    needs: checks
     permissions:
       contents: write
     uses: ./.github/workflows/site.yml
@@ -156,9 +150,6 @@ jobs:
       id-token: write
     steps:
       - uses: actions/checkout@v7
-        with:
-          # Publishing compares this commit with those of the recorded results.
-          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version-file: scripts/release/node-version

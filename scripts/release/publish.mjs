@@ -1,6 +1,5 @@
 // @ts-check
 // Sends the built forms to their registries: docs/development/releases.md. No registry has a default address.
-import { releaseObstacles } from "../parts.mjs";
 import { buildForm } from "./form.mjs";
 import { NAMES } from "./names.mjs";
 import { go } from "./registries/go.mjs";
@@ -28,9 +27,6 @@ async function publish(directory, scratch) {
     return `Nothing was published, because none of ${targets.map(({ variable }) => variable).join(", ")} is set.`;
   if (NAMES.repository === null)
     throw new Error("Nothing was published, because scripts/release/names.json does not have the owner's names yet.");
-  const obstacles = releaseObstacles();
-  if (obstacles.length > 0)
-    throw new Error(`Nothing was published, because .ci/full has not passed on this code:\n${obstacles.join("\n")}`);
   // A registry never takes a version back, so everything is checked before anything is sent.
   const uploads = chosen.map(({ prepare, address }) => prepare(directory, address, scratch));
   /** @type {Map<string, string>} */

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
@@ -20,17 +20,7 @@ export function listed(args: string[], seed = ""): { status: number | null; stdo
 export function repository(context: TestContext) {
   const cwd = mkdtempSync(join(tmpdir(), "holdfast-ci-"));
   context.after(() => rmSync(cwd, { recursive: true, force: true }));
-  for (const path of [
-    ".ci",
-    "scripts/candidate.mjs",
-    "scripts/commits.mjs",
-    "scripts/part-list.mjs",
-    "scripts/parts.mjs",
-    "scripts/searches.mjs",
-    "scripts/seeds.mjs",
-    "docs/development/testing.md",
-  ])
-    cpSync(join(root, path), join(cwd, path), { recursive: true });
+  for (const path of [".ci", "scripts/seeds.mjs"]) cpSync(join(root, path), join(cwd, path), { recursive: true });
   appendFileSync(join(cwd, ".ci/common.sh"), "set_up() { :; }; use_shipped_node() { :; }");
   const write = (path: string, text: string) => {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });
@@ -44,12 +34,6 @@ export function repository(context: TestContext) {
   };
   const env = { ...process.env, PATH: `${cwd}:${process.env.PATH}` };
   const bash = (...args: string[]) => spawnSync("bash", args, { cwd, env, encoding: "utf8" });
-  const results = (...args: string[]) =>
-    spawnSync(process.execPath, ["scripts/parts.mjs", ...args], { cwd, encoding: "utf8" });
-  const page = () => readFileSync(join(cwd, "docs/development/testing.md"), "utf8");
-  write(".ci/results.json", "{}");
-  write(".ci/searches.jsonl", "");
-  write(".ci/candidate.json", '{ "frozen": null, "fixes": [] }');
   git("init", "--quiet", "--initial-branch=main");
-  return { cwd, write, git, commit, bash, results, page };
+  return { cwd, write, git, commit, bash };
 }

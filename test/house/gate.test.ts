@@ -92,7 +92,6 @@ test("the gate stops at a failed step, and ends with the counts", { skip }, (con
   assert.doesNotMatch(stdout, /other suites/);
 });
 
-test("the workflows have a job for each stage", () => {
-  for (const name of ["ci", "release"])
-    assert.ok(read(`.github/workflows/${name}.yml`).includes(`stage: [${stages.join(", ")}]`), name);
+test("the workflow has a job for each stage", () => {
+  assert.ok(read(".github/workflows/ci.yml").includes(`stage: [${stages.join(", ")}]`));
 });

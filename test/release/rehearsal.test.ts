@@ -27,9 +27,6 @@ npm pack --pack-destination ../out
 for form in wheel jars image chart; do node scripts/release/$form.mjs ../out; done
 node scripts/release/executable.mjs ../executable
 gpg --batch --passphrase "" --quick-generate-key owner@example.com`;
-const PASS_ALL_PARTS = `
-: > .ci/searches.jsonl
-for part in $(node scripts/parts.mjs select); do node scripts/parts.mjs record $part $(git rev-parse HEAD) "" 1 1 0 0; done`;
 const PUBLISH = "node scripts/release/publish.mjs ../out";
 
 describe("a release", { skip: unlessPodman }, () => {
@@ -103,10 +100,8 @@ describe("a release", { skip: unlessPodman }, () => {
       rmSync(folder, { recursive: true, force: true });
   });
 
-  test("nothing is sent without an address, with old results, or if any form would be rejected", async () => {
+  test("nothing is sent without an address, or if any form would be rejected", async () => {
     assert.match(await run("clone", PUBLISH), /^Nothing was published/);
-    await assert.rejects(run("clone", PUBLISH, {}, owner), /\.ci\/full has not passed on this code:/);
-    await run("clone", PASS_ALL_PARTS);
     await assert.rejects(
       run("clone", PUBLISH, {}, { ...owner, HOLDFAST_PUBLISH_CHART: "charts" }),
       /must begin with oci/,

@@ -1,8 +1,8 @@
-// The program behind `npm run sim -- --backups`. scripts/searches.mjs records its lines "seed N: …" and "N seeds, …".
+// The program behind `npm run sim -- --backups`.
 import { parseArgs } from "node:util";
 import { commandFor, runSeed } from "./run.js";
 
-const USAGE = "usage: npm run sim -- --backups [--seed N | --from N --seeds COUNT [--keep-going] [--record]]";
+const USAGE = "usage: npm run sim -- --backups [--seed N | --from N --seeds COUNT [--keep-going]]";
 const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const;
 
 function fail(message: string): never {
