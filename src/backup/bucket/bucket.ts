@@ -15,7 +15,7 @@ import {
 import { Failure } from "../../runtime/failure.js";
 
 /** Number of requests at a time, at each of two levels: partitions, and their segments. */
-const PARALLEL = 6;
+export const PARALLEL = 6;
 
 /** Thrown if the store has responded that an object is missing or invalid. */
 export class DamageFailure extends Failure {}
@@ -104,19 +104,4 @@ export class Bucket {
     }
     return null;
   }
-}
-
-/** Maps the items, several at a time. Starts no further work after a failure. */
-export async function mapInParallel<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
-  const results: R[] = [];
-  let next = 0;
-  const run = async (): Promise<void> => {
-    try {
-      for (let index = next++; index < items.length; index = next++) results[index] = await work(items[index]);
-    } finally {
-      next = items.length;
-    }
-  };
-  await Promise.all(Array.from({ length: PARALLEL }, run));
-  return results;
 }

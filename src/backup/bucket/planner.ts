@@ -17,9 +17,10 @@ import { type BrokerReport, clusterFolder, logFolder, type SavedState } from "..
 import { SAVED_TOPICS } from "../../core/tiers/saved/internal-log.js";
 import { encodePortableMetadata } from "../../core/tiers/saved/portable-metadata.js";
 import { Failure } from "../../runtime/failure.js";
+import { inParallel } from "../parallel.js";
 import { PRODUCER_ID_MARGIN } from "../restored-records.js";
 import { openTransactions } from "../saved-cluster.js";
-import { type Bucket, mapInParallel } from "./bucket.js";
+import { type Bucket, PARALLEL } from "./bucket.js";
 import { type Plan, plannedState, type RecoveredPartition, stateText } from "./plan.js";
 import { type CheckedLog, checkRemoteLog, type MissingRange, segmentsIn } from "./remote-log.js";
 
@@ -82,7 +83,7 @@ export class Planner {
     }
     const names = partitionsOf(image);
     let done = 0;
-    const logs = await mapInParallel(names, async (name) => {
+    const logs = await inParallel(names, PARALLEL, async (name) => {
       const found: string[] = [];
       const log = await this.planLog(name, image, found);
       onProgress(++done, names.length);

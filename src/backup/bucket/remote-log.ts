@@ -8,7 +8,8 @@ import { decodeProducerSnapshot } from "../../core/storage/producers/producer-sn
 import { type RemoteSegment, RemoteSegments } from "../../core/tiers/remote-segments.js";
 import { batchesOf, type SavedState } from "../../core/tiers/saved/format.js";
 import { decodeSegmentEvent, eventsOf, SegmentState } from "../../core/tiers/segment-events.js";
-import { type Bucket, DamageFailure, mapInParallel } from "./bucket.js";
+import { inParallel } from "../parallel.js";
+import { type Bucket, DamageFailure, PARALLEL } from "./bucket.js";
 
 /** The offsets `[from, to)` that a recovered log lacks. Those that are `unreadable` remain part of the log. */
 export interface MissingRange {
@@ -52,7 +53,7 @@ export async function checkRemoteLog(
   const lineage = { epochs: { entries: saved.epochs }, appendEndOffset: saved.end };
   const note = ({ id, startOffset }: RemoteSegment, what: string): void =>
     void problems.push(`${nameOf(name)}: segment ${id} at offset ${startOffset} has missing or damaged ${what}.`);
-  const spans = await mapInParallel([...segments.spansFrom(lineage, saved.start)], async (span) => ({
+  const spans = await inParallel([...segments.spansFrom(lineage, saved.start)], PARALLEL, async (span) => ({
     ...span,
     hasRecords: await hasRecords(bucket, span.segment),
     hasAborts: !span.segment.hasAborts || (await readIndex(bucket, span.segment, "transaction")) !== null,
