@@ -5,7 +5,7 @@ import { THIS_PROCESS } from "../admin/client/this-process.js";
 import { type RegistryAccess, registryAccess } from "../admin/registry/registry-access.js";
 import { COMMAND_CONFIG_PLACEHOLDER } from "../console/command-line.js";
 import type { NamedCluster } from "../console/server/serve.js";
-import { decodeTextFile } from "../core/config/file-text.js";
+import { decodeProperties } from "../core/config/file-text.js";
 import { parseProperties } from "../core/config/properties.js";
 import { findSimilarName } from "../core/config/similar-name.js";
 import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
@@ -53,7 +53,7 @@ export function registryFromFile(urls: readonly URL[], path: string): RegistryAc
 function readProperties(option: string, path: string): Map<string, string> {
   let text: string;
   try {
-    text = decodeTextFile(readFileSync(path));
+    text = decodeProperties(readFileSync(path));
   } catch (error) {
     throw new Failure(`${option} ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
   }

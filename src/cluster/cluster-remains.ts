@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isUuid } from "../core/base/uuid.js";
-import { decodeTextFile } from "../core/config/file-text.js";
+import { decodeProperties } from "../core/config/file-text.js";
 import { parseProperties } from "../core/config/properties.js";
 import type { EngineName } from "./engine.js";
 import type { ClusterPorts } from "./port-plan.js";
@@ -62,7 +62,7 @@ function portOf(listener = ""): number {
 /** Returns a lookup for the values in a properties file. A missing file or property yields "". */
 function readSettings(path: string): (name: string) => string {
   if (!existsSync(path)) return () => "";
-  const properties = parseProperties(decodeTextFile(readFileSync(path)));
+  const properties = parseProperties(decodeProperties(readFileSync(path)));
   return (name) => properties.get(name)?.value ?? "";
 }
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CLIENT_MECHANISM, type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
-import { decodeTextFile } from "../core/config/file-text.js";
+import { decodeProperties } from "../core/config/file-text.js";
 import { formatProperties, parseProperties } from "../core/config/properties.js";
 import { parseJaas } from "../core/config/security/jaas.js";
 import { messageOf } from "../runtime/failure.js";
@@ -73,7 +73,7 @@ export function sharedClientSettings(): ClientSettings {
 
 function readText(path: string): string {
   try {
-    return decodeTextFile(readFileSync(path));
+    return decodeProperties(readFileSync(path));
   } catch (error) {
     const text = `The settings in ${CONFIG_VARIABLE} cannot be read: ${messageOf(error)}.`;
     throw new HoldfastError("FAILED", text, { cause: error });

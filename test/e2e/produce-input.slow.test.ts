@@ -73,6 +73,7 @@ id;name;city;balance;since
       "csv",
       "--key",
       "id",
+      ...(name === "latin1" ? ["--encoding", "windows-1252"] : []),
     );
     assert.equal(code, 0, stderr);
     assert.match(stderr, /2 records acknowledged/);

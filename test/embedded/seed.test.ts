@@ -163,7 +163,7 @@ test("seeded schemas encode the seeded records, and are registered once", async 
     });
   await assert.rejects(
     Holdfast.start({ seedFile: fileWith({ schemas: [{ subject: "s", file: "gone.avsc" }] }) }),
-    /schemas\[0\].file cannot be read/,
+    /schemas\[0\].file .+ cannot be read/,
   );
 });
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { brokerDefinitions } from "../../core/config/catalogue.js";
 import { PropertyValues } from "../../core/config/file-config.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeProperties } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { parseJaas } from "../../core/config/security/jaas.js";
 import type { SaslMechanism, SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
@@ -52,7 +52,7 @@ export function runtimeFromFile(path: string): ClientRuntime {
 export function readClientProperties(path: string): Map<string, string> {
   let text: string;
   try {
-    text = decodeTextFile(readFileSync(path));
+    text = decodeProperties(readFileSync(path));
   } catch (error) {
     throw new Failure(`The client properties file ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
   }

@@ -1,4 +1,5 @@
 import { concatBytes, equalBytes } from "../../core/base/bytes.js";
+import { decodeTextFile, markedEncoding } from "../../core/config/file-text.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { splitSchemaId } from "../../schemas/schema-id.js";
@@ -64,8 +65,12 @@ function isJsonObject(bytes: Uint8Array): boolean {
 
 /** Returns null for binary data. */
 function textOf(bytes: Uint8Array): string | null {
-  const wide = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()];
-  return wide === undefined && new PartView(bytes).isBinary ? null : new TextDecoder(wide).decode(bytes);
+  if (markedEncoding(bytes) === undefined && new PartView(bytes).isBinary) return null;
+  try {
+    return decodeTextFile(bytes);
+  } catch {
+    return null;
+  }
 }
 
 function refusal(message: string): Failure {

@@ -89,5 +89,4 @@ test("an invalid record is rejected with an explanation", () => {
     ['{"value":"x","timestamp":"noon"}', /"timestamp" must be a whole number/],
   ] as const)
     assert.throws(() => read(line), why, line);
-  assert.throws(() => parseJsonRecord(Uint8Array.of(0x7b, 0xfc), nothingIgnored()), /invalid UTF-8/);
 });

@@ -19,13 +19,13 @@ const FIELDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Converts a JSON object to a record. The object may come from `consume --json`, from the console's
+ * Converts a JSON object in UTF-8 to a record. The object may come from `consume --json`, from the console's
  * export, from `kcat -J` or from a user. A key, value or header that is not a string becomes JSON text, with its
  * numbers exactly as written. Topic, partition and offset are ignored. Throws a `Failure` if the
  * record is invalid.
  */
 export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): RecordInput {
-  const text = decodeText(bytes);
+  const text = utf8.decode(bytes);
   const found = parseJson(text);
   if (isKcatEnvelope(found)) return parseKcatRecord(found, text);
   if (typeof found !== "object" || found === null || Array.isArray(found) || !("value" in found))
@@ -49,13 +49,13 @@ export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): Recor
 
 /** Returns whether JSON is meant as a record rather than as its value, even if it lacks "value". */
 export function resemblesJsonRecord(bytes: Uint8Array): boolean {
-  const found: object = Object(parseJson(decodeText(bytes)));
+  const found: object = Object(parseJson(utf8.decode(bytes)));
   return ["key", "value", "headers", "payload"].some((name) => name in found);
 }
 
 /** Returns the partition that a JSON record names. Throws a `Failure` if it names none. */
 export function parseJsonPartition(bytes: Uint8Array): number {
-  const { partition } = Object(parseJson(decodeText(bytes))) as { partition?: unknown };
+  const { partition } = Object(parseJson(utf8.decode(bytes))) as { partition?: unknown };
   if (Number.isSafeInteger(partition) && (partition as number) >= 0) return partition as number;
   throw new Failure(`"partition" is ${JSON.stringify(partition) ?? "missing"}, but must be a partition number.`);
 }
@@ -91,15 +91,7 @@ function parseKcatHeaders(words: readonly unknown[]): NonNullable<RecordInput["h
   return headers;
 }
 
-const utf8 = new TextDecoder("utf-8", { fatal: true });
-
-function decodeText(bytes: Uint8Array): string {
-  try {
-    return utf8.decode(bytes);
-  } catch {
-    throw new Failure("invalid UTF-8.", "Choose the encoding, for example with --encoding windows-1252.");
-  }
-}
+const utf8 = new TextDecoder();
 
 function parseJson(text: string): unknown {
   try {

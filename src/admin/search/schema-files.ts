@@ -1,7 +1,7 @@
 // Finds the files that a schema file needs, in the usual layouts of projects.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeLossily, decodeTextFile } from "../../core/config/file-text.js";
 import { avroNeighbours } from "./avro-neighbours.js";
 import { importsOf, type SchemaFormat } from "./part-formats.js";
 
@@ -54,7 +54,8 @@ function* avroFilesNear(path: string): Generator<File> {
       for (const entry of readdirSync(folder, { withFileTypes: true })) {
         const name = join(folder, entry.name);
         if (entry.isDirectory() && !SKIPPED_FOLDER.test(entry.name)) folders.push(name);
-        else if (/\.avsc$/i.test(name)) yield read(name, name);
+        // Most of these files are unrelated to the schema, so their encoding must not fail the command.
+        else if (/\.avsc$/i.test(name)) yield { name, text: decodeLossily(readFileSync(name)) };
       }
     }
   }
@@ -66,5 +67,10 @@ function foldersAbove(path: string): string[] {
 }
 
 function read(name: string, path: string): File {
-  return { name, text: decodeTextFile(readFileSync(path)) };
+  const bytes = readFileSync(path);
+  try {
+    return { name, text: decodeTextFile(bytes) };
+  } catch (error) {
+    throw new Error(`in ${path}, ${(error as Error).message}`, { cause: error });
+  }
 }

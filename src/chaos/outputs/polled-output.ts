@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeLossily } from "../../core/config/file-text.js";
 import { invalidValue } from "../../embedded/options.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { awakeMs } from "../../runtime/time/awake-time.js";
@@ -41,7 +41,8 @@ function poll(label: string, intervalMs: number, partition: 0 | null, read: () =
 
 async function readLines(path: string): Promise<string[]> {
   try {
-    return decodeTextFile(await readFile(path)).split("\n");
+    // The program is still writing, so the file may end within a character.
+    return decodeLossily(await readFile(path)).split("\n");
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
     throw new Failure(`The output file ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);

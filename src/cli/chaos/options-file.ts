@@ -26,11 +26,13 @@ export async function readOptionsFile(
   if (given === undefined && !existsSync(OPTIONS_FILE)) return {};
   const path = given ?? OPTIONS_FILE;
   const label = given === undefined ? path : `--options ${path}`;
-  const bytes = await readFile(path).catch((error: unknown) => {
-    throw new Failure(`${label}: the file cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
-  });
+  const text = await readFile(path)
+    .then(decodeTextFile)
+    .catch((error: unknown) => {
+      throw new Failure(`${label}: the file cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
+    });
   try {
-    return parseOptions(decodeTextFile(bytes), resolve(dirname(path)), flags);
+    return parseOptions(text, resolve(dirname(path)), flags);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     throw new Failure(`${label}: ${error.message}`, error.advice, ExitCode.usage);

@@ -220,13 +220,15 @@ async function printOffsets(name: string, options: ResetOptions): Promise<void> 
 
 async function readOffsets(path: string, group: string): Promise<SavedOffset[]> {
   const { buffer } = await import("node:stream/consumers");
-  const bytes = await (path === "-" ? buffer(process.stdin) : readFile(path)).catch((error: unknown) => {
-    throw new Failure(`--from-file ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
-  });
-  const { parseOffsets } = await import("../../admin/groups/offsets-reader.js");
   const { decodeTextFile } = await import("../../core/config/file-text.js");
+  const text = await (path === "-" ? buffer(process.stdin) : readFile(path))
+    .then(decodeTextFile)
+    .catch((error: unknown) => {
+      throw new Failure(`--from-file ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
+    });
+  const { parseOffsets } = await import("../../admin/groups/offsets-reader.js");
   const { note } = await import("../output/output.js");
-  return parseOffsets(decodeTextFile(bytes), group, `--from-file ${path}`, note);
+  return parseOffsets(text, group, `--from-file ${path}`, note);
 }
 
 function chosenTopics({ topic }: ResetOptions): ReturnType<typeof parseTopicAndPartitions>[] | null {

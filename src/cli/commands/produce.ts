@@ -97,7 +97,7 @@ export function define(): Command {
     )
     .option(
       "--encoding <name>",
-      "encoding of standard input, such as windows-1252 (default: detected)",
+      "encoding of standard input, such as windows-1252 or shift_jis, unless it has a byte order mark (default: utf-8)",
       encodingName("--encoding"),
     )
     .addOption(
@@ -135,12 +135,13 @@ export function define(): Command {
     .addHelpText(
       "after",
       `
-Text: each line is a value, and its bytes stay unchanged. Lines end with LF or CR LF, or all with CR. UTF-16 becomes UTF-8. Blank lines at the end are ignored.
+Text: each line is a value, and its bytes stay unchanged. Lines end with LF or CR LF. Blank lines at the end are ignored.
 JSON: objects with "value" and optionally "key", "headers" and "timestamp", one after the other or in one array. \`consume --json\`, \`kcat -J\`
 and the console's export write them. Keys, values and headers that are not strings become JSON text.
 JSON values: each value, or each item of an array, is the value of a record. It may be indented. With --schema, text is read in this way too.
 CSV: each row becomes a JSON object with the names from the header. Its values are strings or, with --schema, have the types of the fields.
-Separator, encoding, and a title above the header are recognized.
+The separator and a title above the header are recognized.
+Encoding: input with --encoding or a UTF-16 byte order mark is converted to UTF-8. Other JSON and CSV must be UTF-8.
 A file (< FILE) is checked before its first record is sent.
 --json prints {"topic","partition","offset","records"} for each batch. With --acks 0, offset is null.
 

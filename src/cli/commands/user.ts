@@ -67,8 +67,14 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
 }
 
 async function readPasswordFromStdin(): Promise<string> {
-  let input = "";
-  for await (const chunk of process.stdin) input += String(chunk);
+  const { decodeTextFile } = await import("../../core/config/file-text.js");
+  const bytes = Buffer.concat(await process.stdin.toArray());
+  let input: string;
+  try {
+    input = decodeTextFile(bytes);
+  } catch {
+    throw new Failure("--password-stdin: standard input is not valid UTF-8.", "", ExitCode.usage);
+  }
   const password = input.replace(/\r?\n$/, "");
   if (password !== "") return password;
   throw new Failure("--password-stdin: standard input is empty.", "", ExitCode.usage);

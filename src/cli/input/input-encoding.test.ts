@@ -21,21 +21,21 @@ const FORMS = ["text", "json", "csv"] as const;
 const bigEndian = (text: string): Buffer => Buffer.from(text, "utf16le").swap16();
 const latin1 = (text: string): Buffer => Buffer.from(text, "latin1");
 
-test("UTF-16 input, with or without a byte order mark, is converted to UTF-8 for every input format", async () => {
+test("a byte order mark selects the encoding in every input format, even with --encoding", async () => {
   const random = new SeededRandom(11);
   const written: readonly (readonly [name: string | null, bytes: Buffer])[] = [
     [null, Buffer.from(TEXT)],
     [null, Buffer.from(MARK + TEXT)],
     ["UTF-16LE", Buffer.from(MARK + TEXT, "utf16le")],
-    ["UTF-16LE", Buffer.from(TEXT, "utf16le")],
     ["UTF-16BE", bigEndian(MARK + TEXT)],
-    ["UTF-16BE", bigEndian(TEXT)],
   ];
   for (const form of FORMS) {
     for (const [name, bytes] of written) {
       for (const chunks of [[bytes], cut(bytes, random)]) {
         const { bytes: found, notes } = await read({ form }, ...chunks);
         assert.equal(found.toString(), TEXT, `${form} ${name}`);
+        if (!bytes.equals(Buffer.from(TEXT)))
+          assert.equal((await read({ form, encoding: "windows-1252" }, ...chunks)).bytes.toString(), TEXT);
         assert.deepEqual(notes, name === null ? [] : [`The input is ${name}. Records are sent as UTF-8.`]);
       }
     }
@@ -54,37 +54,38 @@ test("text input preserves binary values, even if they start like UTF-16", async
   assert.equal((await read({ form: "text" })).bytes.length, 0);
 });
 
-test("a table that is not UTF-8 is read as Windows-1252", async () => {
+test("--encoding applies to every format, however the input is split", async () => {
   const random = new SeededRandom(12);
-  const bytes = latin1("id,name\r\n1,M\xfcller \x80 5\r\n2,\x93caf\xe9\x94\r\n");
-  for (const chunks of [[bytes], cut(bytes, random), cut(bytes, random)]) {
-    const { bytes: found, notes } = await read({ form: "csv" }, ...chunks);
-    assert.equal(found.toString(), "id,name\r\n1,Müller € 5\r\n2,“café”\r\n");
-    assert.deepEqual(notes, [
-      "The input is not UTF-8 (line 2), so it is read as Windows-1252. Use --encoding to choose another.",
-    ]);
-  }
+  const written: readonly (readonly [encoding: string, bytes: Buffer, text: string])[] = [
+    ["windows-1252", latin1("\x80 \x93caf\xe9\x94\r\n"), "€ “café”\r\n"],
+    ["windows-1251", latin1("\xc8\xe2\xe0\xed\n"), "Иван\n"],
+    ["shift_jis", latin1("\x93\x8c\x8b\x9e\n\x95\x5c"), "東京\n表"],
+    ["utf-16le", Buffer.from(TEXT, "utf16le"), TEXT],
+  ];
+  for (const form of FORMS)
+    for (const [encoding, bytes, text] of written)
+      assert.equal((await read({ form, encoding }, ...cut(bytes, random))).bytes.toString(), text, encoding);
 });
 
-test("the error for mixed encodings names the first line that differs", async () => {
-  const mixed = [latin1("name\nM\xfcller\n"), Buffer.from("Müller\n")];
-  await assert.rejects(
-    read({ form: "csv" }, ...mixed),
-    /line 3: this line is UTF-8, but the lines before it are Windows-1252/,
-  );
-  await assert.rejects(
-    read({ form: "csv" }, ...mixed.reverse()),
-    /line 3: this line is Windows-1252, but the lines before/,
-  );
+test("invalid text is rejected with its line and --encoding, however the input is split", async () => {
+  const random = new SeededRandom(13);
+  const invalid: readonly (readonly [bytes: Buffer, message: RegExp])[] = [
+    [latin1("name;city\r\n\xc8\xe2\xe0\xed;x\r\n"), /^line 2: invalid UTF-8/],
+    [Buffer.concat([Buffer.from(TEXT), latin1("M\xfcller\n")]), /^line 3: invalid UTF-8/],
+    [Buffer.from("a\nb€").subarray(0, -1), /^line 2: invalid UTF-8/],
+    [Buffer.from(`${MARK}Ċ\nb\nc\udc00\n`, "utf16le"), /^line 3: invalid UTF-16LE/],
+    [Buffer.from("id\n1\n", "utf16le"), /^line 1: .*zero bytes/],
+    [bigEndian("id\n1\n"), /^line 1: .*zero bytes/],
+  ];
+  for (const form of ["json", "json-values", "csv"] as const)
+    for (const [bytes, message] of invalid)
+      for (const chunks of [[bytes], cut(bytes, random)])
+        await assert.rejects(read({ form }, ...chunks), { message, advice: /--encoding/ });
+  await assert.rejects(read({ form: "text", encoding: "utf-8" }, latin1("a\n\xfc\n")), /line 2: invalid UTF-8/);
 });
 
-test("--encoding applies to every format, and invalid bytes are reported with their line number", async () => {
-  for (const form of FORMS) {
-    assert.equal((await read({ form, encoding: "windows-1250" }, latin1("\xe8\n"))).bytes.toString(), "č\n");
-    assert.equal((await read({ form, encoding: "windows-1252" }, latin1("\x80\n"))).bytes.toString(), "€\n");
-    await assert.rejects(
-      read({ form, encoding: "utf-8" }, latin1("a\n"), latin1("b\nc\xfc\n")),
-      /line 3: invalid utf-8/,
-    );
-  }
+test("the lines before invalid bytes are yielded first", async () => {
+  const parts = toUtf8(inputOf(latin1("1\n2\n\xfc\n")), { form: "json", encoding: null, onNote: assert.fail });
+  assert.equal(String((await parts.next()).value), "1\n2\n");
+  await assert.rejects(parts.next(), /line 3/);
 });

@@ -1,131 +1,86 @@
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
+import { markedEncoding } from "../../core/config/file-text.js";
 import { Failure } from "../../runtime/failure.js";
-import { Utf8OrWindows1252, windows1252Text } from "./utf8-or-windows1252.js";
 
 /** Format of the input: lines of arbitrary bytes, JSON records, plain JSON values, or a table. */
 export type InputFormat = "text" | "json" | "json-values" | "csv";
 
 export interface EncodingOptions {
   readonly form: InputFormat;
-  /** Encoding that the user chose; null to detect it. */
+  /** Encoding that the user chose; null if none. A byte order mark takes precedence. */
   readonly encoding: string | null;
-  /** Called with a message if an encoding other than UTF-8 was detected. */
+  /** Called with a message if a byte order mark selects UTF-16. */
   onNote(text: string): void;
 }
 
-const UTF8_MARK = [0xef, 0xbb, 0xbf];
-/**
- * Maximum number of bytes of the first line to examine when detecting UTF-16 without a byte order
- * mark.
- */
-const MAX_FIRST_LINE_BYTES = 64 * 1024;
+export const ENCODING_ADVICE =
+  "Name the input's encoding with --encoding, such as windows-1252, shift_jis or utf-16le.";
+
+const UTF8_MARK_BYTES = 3;
+const LINE_FEED = 10;
+
+/** Converts the next chunk to UTF-8. Unless `isLastChunk` is true, it may hold back an incomplete character. */
+type Convert = (bytes: Uint8Array, isLastChunk: boolean) => Iterable<Uint8Array>;
 
 /**
- * Converts the next chunk to UTF-8. Unless `isLastChunk` is true, it may buffer an incomplete
- * character or line.
- */
-type Decode = (bytes: Uint8Array, isLastChunk: boolean) => Uint8Array;
-
-/**
- * Yields the input as UTF-8 without a byte order mark. UTF-16 is detected by its byte order mark or
- * by its zero bytes. If the input is neither UTF-8 nor UTF-16, a table is read as Windows-1252, but
- * lines of text are left unchanged because values may be binary.
+ * Yields the input as UTF-8 without a byte order mark. At invalid bytes, yields the lines before them and throws a
+ * `Failure` that names the line. Lines of text may be binary, so they are decoded only if the input is marked as
+ * UTF-16 or the user chose an encoding.
  */
 export async function* toUtf8(input: AsyncIterable<Uint8Array>, options: EncodingOptions): AsyncGenerator<Uint8Array> {
   let start: Uint8Array = EMPTY_BYTES;
-  let decode: Decode | null = null;
+  let convert: Convert | null = null;
   for await (const chunk of withEnd(input)) {
     const isLastChunk = chunk === null;
     let bytes = chunk ?? EMPTY_BYTES;
-    if (decode === null) {
+    if (convert === null) {
       start = concatBytes([start, bytes]);
-      const found = detectEncoding(start, isLastChunk, options);
-      if (found === null) continue;
-      decode = decoderFor(found.name, options);
-      bytes = start.subarray(found.bomBytes);
+      if (start.length < UTF8_MARK_BYTES && !isLastChunk) continue;
+      const marked = markedEncoding(start);
+      convert = converterFor(marked, options);
+      // UTF-16 without a mark can be valid UTF-8, and would then be stored with a zero byte next to each letter.
+      if (options.form !== "text" && (marked ?? options.encoding) === null && start.subarray(0, 2).includes(0))
+        throw new Failure("line 1: the input has zero bytes, so it is not UTF-8 text.", ENCODING_ADVICE);
+      bytes = start.subarray(marked === "utf-8" ? UTF8_MARK_BYTES : 0);
     }
-    const decoded = decode(bytes, isLastChunk);
-    if (decoded.length > 0) yield decoded;
+    yield* convert(bytes, isLastChunk);
   }
+}
+
+function converterFor(marked: string | undefined, { form, encoding, onNote }: EncodingOptions): Convert {
+  if (marked?.startsWith("utf-16")) onNote(`The input is ${marked.toUpperCase()}. Records are sent as UTF-8.`);
+  else if (form === "text" && encoding === null) return (bytes) => [bytes];
+  return strictConverter(marked ?? encoding ?? "utf-8");
+}
+
+function strictConverter(encoding: string): Convert {
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  let line = 1;
+  // In UTF-16LE, a line feed has a second byte, which may be in the next chunk.
+  let isInLineFeed = false;
+  return function* (bytes, isLastChunk) {
+    let text = "";
+    let problem: Failure | null = null;
+    try {
+      // The decoder's error has no position, so it gets one line at a time.
+      for (let from = 0, to = 0; from < bytes.length; from = to) {
+        to = isInLineFeed ? from + 1 : bytes.indexOf(LINE_FEED, from) + 1 || bytes.length;
+        isInLineFeed = encoding === "utf-16le" && bytes[to - 1] === LINE_FEED;
+        const part = decoder.decode(bytes.subarray(from, to), { stream: true });
+        if (part.includes("\n")) line++;
+        text += part;
+      }
+      if (isLastChunk) text += decoder.decode();
+    } catch {
+      problem = new Failure(`line ${line}: invalid ${encoding.toUpperCase()}.`, ENCODING_ADVICE);
+    }
+    if (text !== "") yield Buffer.from(text);
+    if (problem !== null) throw problem;
+  };
 }
 
 /** Yields all elements of the input, and then null. */
 export async function* withEnd<T>(input: AsyncIterable<T>): AsyncGenerator<T | null> {
   yield* input;
   yield null;
-}
-
-interface DetectedEncoding {
-  /** Name of the encoding; null for UTF-8, or if the first bytes do not reveal the encoding. */
-  readonly name: string | null;
-  readonly bomBytes: number;
-}
-
-/** Returns the encoding of an input that begins with these bytes; null if more bytes are needed. */
-function detectEncoding(
-  bytes: Uint8Array,
-  isLastChunk: boolean,
-  { form, encoding }: EncodingOptions,
-): DetectedEncoding | null {
-  // The chosen decoder removes the byte order mark itself.
-  if (encoding !== null) return { name: encoding, bomBytes: 0 };
-  if (bytes.length < UTF8_MARK.length && !isLastChunk) return null;
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return { name: "utf-16le", bomBytes: 2 };
-  if (first === 0xfe && second === 0xff) return { name: "utf-16be", bomBytes: 2 };
-  if (UTF8_MARK.every((byte, at) => bytes[at] === byte)) return { name: null, bomBytes: UTF8_MARK.length };
-  // The first character is nearly always ASCII, which has one zero byte in UTF-16.
-  const isWide = bytes.length > 1 && (first === 0) !== (second === 0);
-  if (!isWide) return { name: null, bomBytes: 0 };
-  const wide = { name: first === 0 ? "utf-16be" : "utf-16le", bomBytes: 0 };
-  if (form !== "text") return wide;
-  // A binary value may also begin with a zero byte. In UTF-16, however, the first line break is two
-  // bytes long.
-  const lineFeed = bytes.indexOf(10);
-  const isCut = lineFeed < 0 ? bytes.length < MAX_FIRST_LINE_BYTES : lineFeed === bytes.length - 1;
-  if (isCut && !isLastChunk) return null;
-  const isWideBreak = first === 0 ? lineFeed % 2 === 1 && bytes[lineFeed - 1] === 0 : isWideAt(bytes, lineFeed);
-  return isWideBreak ? wide : { name: null, bomBytes: 0 };
-}
-
-function isWideAt(bytes: Uint8Array, lineFeed: number): boolean {
-  return lineFeed >= 0 && lineFeed % 2 === 0 && bytes[lineFeed + 1] === 0;
-}
-
-function decoderFor(name: string | null, { form, encoding, onNote }: EncodingOptions): Decode {
-  if (name !== null) {
-    if (encoding === null) onNote(`The input is ${name.toUpperCase()}. Records are sent as UTF-8.`);
-    return strictDecoder(name);
-  }
-  if (form !== "csv") return (bytes) => bytes;
-  const decoder = new Utf8OrWindows1252(onNote);
-  return (bytes, isLastChunk) => decoder.decode(bytes, isLastChunk);
-}
-
-/**
- * Returns a decoder for this encoding. On invalid bytes, the decoder throws a `Failure` that names
- * the line.
- */
-function strictDecoder(name: string): Decode {
-  const encoder = new TextEncoder();
-  if (name === "windows-1252") return (bytes) => encoder.encode(windows1252Text(bytes));
-  const decoder = new TextDecoder(name, { fatal: true });
-  let line = 1;
-  const lineBreaksIn = (text: string): number => text.split("\n").length - 1;
-  return (bytes, isLastChunk) => {
-    let text: string;
-    try {
-      text = decoder.decode(bytes, { stream: !isLastChunk });
-    } catch {
-      // The error does not contain the position, so decode again and look for the first replacement
-      // character.
-      const [valid] = new TextDecoder(name).decode(bytes).split("\ufffd");
-      throw new Failure(
-        `line ${line + lineBreaksIn(valid)}: invalid ${name}.`,
-        "Use --encoding to choose the encoding.",
-      );
-    }
-    line += lineBreaksIn(text);
-    return encoder.encode(text);
-  };
 }

@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { compactJson, isJson } from "../../schemas/json-text.js";
 import { parseJsonTree } from "../../schemas/json-tree.js";
@@ -39,12 +38,6 @@ export async function* plainValuesOf(
 
 /** Returns a JSON value on one line. Throws a `Failure` with the position if it is invalid. */
 export function onOneLine({ bytes, line }: JsonValue): Uint8Array {
-  if (!isUtf8(bytes))
-    throw new Failure(
-      "invalid UTF-8.",
-      "Choose the encoding, for example with --encoding windows-1252.",
-      ExitCode.usage,
-    );
   const text = Buffer.from(bytes).toString();
   if (isJson(text)) return hasLineBreak(bytes) ? Buffer.from(compactJson(text)) : bytes;
   let problem = "";

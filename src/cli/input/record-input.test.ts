@@ -74,6 +74,12 @@ test("without a schema or --input, each line stays a record, and a note points o
   assert.match(notes, /--input json-values/);
 });
 
+test("a CR alone stays in a line of text, with a note", async () => {
+  const { values, notes } = await read("a\rb\r\nc\r\n", null);
+  assert.deepEqual(values, ["a\rb", "c"]);
+  assert.match(notes, /Line 1 contains a CR/);
+});
+
 test("an array is one value if the schema takes it as such", async () => {
   const list = createCodec("AVRO", '{"type":"array","items":"int"}');
   assert.deepEqual((await read("[1,2]\n[\n3\n]\n", list)).values, ["[1,2]", "[3]"]);

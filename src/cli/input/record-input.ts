@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import {
   type IgnoredInput,
   parseJsonPartition,
@@ -7,9 +8,8 @@ import {
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { Failure } from "../../runtime/failure.js";
 import { counted } from "../output/output.js";
-import { withLineFeeds } from "./carriage-returns.js";
 import type { CsvOptions } from "./csv-records.js";
-import { type InputFormat, toUtf8 } from "./input-encoding.js";
+import { ENCODING_ADVICE, type InputFormat, toUtf8 } from "./input-encoding.js";
 import { type LineLimits, linesOf } from "./input-lines.js";
 import { jsonValuesOf } from "./json-values.js";
 import { onOneLine, plainValuesOf } from "./plain-json.js";
@@ -17,7 +17,7 @@ import { type LineFormat, parseLineRecord } from "./record-lines.js";
 
 export interface RecordInputOptions extends CsvOptions {
   readonly form: InputFormat;
-  /** Encoding of the input; null to detect it. */
+  /** Encoding that the user chose; null if none. */
   readonly encoding: string | null;
   /** Keys and headers to add to lines of text, and headers to add to rows of a table. */
   readonly format: LineFormat;
@@ -74,7 +74,9 @@ async function* recordsOfParts(
         if (record !== null) records.push(encode(record));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        problem = new Failure(`line ${part.line}: ${error.message}`, error.advice, error.exitCode);
+        // Lines are not decoded, but a schema needs text.
+        const advice = error.advice || (isUtf8(part.bytes) ? "" : ENCODING_ADVICE);
+        problem = new Failure(`line ${part.line}: ${error.message}`, advice, error.exitCode);
         break;
       }
     }
@@ -85,11 +87,13 @@ async function* recordsOfParts(
 
 function recordsOfLines(text: AsyncIterable<Uint8Array>, options: RecordInputOptions): AsyncGenerator<RecordInput[]> {
   const { format, limits, outline, onNote } = options;
-  const lines = withoutLastBlanks(linesOf(withLineFeeds(text, limits.maxBytes, onNote), limits), format);
+  const lines = withoutLastBlanks(linesOf(text, limits), format);
   return recordsOfParts(lines, options, ({ bytes, line }) => {
     if (outline !== undefined && format.keySeparator !== null && isBlank(bytes, format.keySeparator)) return null;
     if (line === 1 && /^(\[|\[? ?\{) *$/.test(String.fromCharCode(...bytes.subarray(0, 8))))
       onNote("Each line is a record. For indented JSON or the items of an array, use --input json-values.");
+    if (line === 1 && bytes.includes(CARRIAGE_RETURN))
+      onNote("Line 1 contains a CR, which stays in the record. Only LF and CR LF end a line.");
     return parseLineRecord(bytes, format);
   });
 }
@@ -122,6 +126,7 @@ function isBlank(line: Uint8Array, keySeparator: Uint8Array): boolean {
 }
 
 const TAB = 9;
+const CARRIAGE_RETURN = 13;
 const SPACE = 32;
 
 async function* recordsOfJson(

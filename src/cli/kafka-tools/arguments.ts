@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeProperties } from "../../core/config/file-text.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
 import { wholeNumber } from "../options.js";
 import { note } from "../output/output.js";
@@ -75,10 +75,10 @@ export class Arguments {
   }
 
   /** Returns the text of the file that an option names; "" without that option. */
-  file(name: string): string {
+  file(name: string, decode: (bytes: Uint8Array) => string = decodeProperties): string {
     const path = this.text(name);
     try {
-      return path === undefined ? "" : decodeTextFile(readFileSync(path));
+      return path === undefined ? "" : decode(readFileSync(path));
     } catch (error) {
       throw usage(`--${name} ${path} cannot be read: ${messageOf(error)}.`);
     }

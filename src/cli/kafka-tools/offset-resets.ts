@@ -6,6 +6,7 @@ import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file
 import { describeClamped } from "../../admin/groups/saved-offsets.js";
 import { describeIfExists } from "../../admin/lookups.js";
 import { nameOf } from "../../core/base/topic-partition.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
 import { Failure } from "../../runtime/failure.js";
 import { timeParser } from "../instant.js";
 import { integer, wholeNumber } from "../options.js";
@@ -104,7 +105,7 @@ async function filePlanner(args: Arguments, groups: readonly string[]): Promise<
     "../../admin/groups/offsets-reader.js"
   );
   const source = `--from-file ${args.text("from-file")}`;
-  const all = parseAllOffsets(args.file("from-file"), source, note);
+  const all = parseAllOffsets(args.file("from-file", decodeTextFile), source, note);
   if (args.all("group").length !== 1 && all.some(({ group }) => group === undefined))
     throw usage(`${source}: it names no groups.`, "Use lines of GROUP,TOPIC,PARTITION,OFFSET, or only one --group.");
   if (args.has("topic")) note("WARN: --topic has no effect, because the file selects the partitions.");

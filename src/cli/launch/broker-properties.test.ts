@@ -114,9 +114,10 @@ test("a path with single backslashes is rejected for both engines", async () => 
   }
 });
 
-test("a properties file can be UTF-8, Latin-1 or UTF-16", async () => {
+test("a properties file can be UTF-8, Latin-1 or UTF-16 with a byte order mark", async () => {
   for (const encoding of ["utf8", "latin1", "utf16le"] as const) {
-    const { properties } = await read(Buffer.from("broker.rack=München\r\n", encoding));
+    const mark = encoding === "utf16le" ? "\ufeff" : "";
+    const { properties } = await read(Buffer.from(`${mark}broker.rack=München\r\n`, encoding));
     assert.deepEqual(properties, { "broker.rack": "München" }, encoding);
   }
 });

@@ -37,7 +37,7 @@ export async function brokerPropertiesFrom(options: PropertyOptions): Promise<Re
 }
 
 async function collectSources(options: PropertyOptions): Promise<Sources> {
-  const [{ badEscapeReason, parseProperties }, { decodeTextFile }, { environmentProperties }] = await Promise.all([
+  const [{ badEscapeReason, parseProperties }, { decodeProperties }, { environmentProperties }] = await Promise.all([
     import("../../core/config/properties.js"),
     import("../../core/config/file-text.js"),
     import("../../core/config/environment.js"),
@@ -47,7 +47,7 @@ async function collectSources(options: PropertyOptions): Promise<Sources> {
     sources.set(name, { where: `${options.base?.label}:`, property: { value, line: 0 }, variable: null });
   if (options.config !== undefined) {
     const where = `--config ${options.config}:`;
-    for (const [name, property] of parseProperties(decodeTextFile(await readConfigFile(options.config)))) {
+    for (const [name, property] of parseProperties(decodeProperties(await readConfigFile(options.config)))) {
       const { line, badEscape } = property;
       if (badEscape !== undefined) {
         throw new Failure(`${where} ${name} (line ${line}): ${badEscapeReason(badEscape)}.`, "", ExitCode.usage);

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeProperties } from "../../core/config/file-text.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { nodeConfigFrom } from "../../core/config/node-config-from.js";
 import { type Property, parseProperties } from "../../core/config/properties.js";
@@ -52,7 +52,7 @@ export function enablesTiers(path: string): boolean {
 
 function readProperties(path: string): ReadonlyMap<string, Property> {
   try {
-    return parseProperties(decodeTextFile(readFileSync(path)));
+    return parseProperties(decodeProperties(readFileSync(path)));
   } catch (error) {
     throw new Failure(`The configuration file ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
   }

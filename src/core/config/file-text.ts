@@ -1,42 +1,41 @@
-import { readText, textBytes } from "../protocol/text.js";
+// Every runtime has this class and it does no I/O, but the core is compiled without any runtime's types.
+declare const TextDecoder: new (
+  encoding?: string,
+  options?: { fatal: boolean },
+) => { decode(bytes: Uint8Array): string };
+
+/** Returns the encoding that a byte order mark at the start of `bytes` names; undefined if there is no mark. */
+export function markedEncoding([first, second, third]: Uint8Array): string | undefined {
+  if (first === 0xff && second === 0xfe) return "utf-16le";
+  if (first === 0xfe && second === 0xff) return "utf-16be";
+  return first === 0xef && second === 0xbb && third === 0xbf ? "utf-8" : undefined;
+}
 
 /**
- * Decodes a text file in any common encoding. UTF-16 is recognized by its byte order mark or,
- * because these files start with ASCII, by a zero byte next to the first character. Other files are
- * read as UTF-8 if possible, and otherwise as Latin-1, which Java uses.
+ * Decodes a file as UTF-8, or as its byte order mark says. Throws if the bytes are invalid, with a message that
+ * names the line and continues a sentence such as "FILE cannot be read: ".
  */
 export function decodeTextFile(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return decodeUtf16(bytes.subarray(2), 0);
-  if (first === 0xfe && second === 0xff) return decodeUtf16(bytes.subarray(2), 1);
-  if (bytes.length >= 2 && first !== 0 && second === 0) return decodeUtf16(bytes, 0);
-  if (bytes.length >= 2 && first === 0 && second !== 0) return decodeUtf16(bytes, 1);
-  const text = readText(bytes, 0, bytes.length);
-  if (text.includes("\ufffd") && !hasSameBytes(textBytes(text), bytes)) return decodeLatin1(bytes);
-  return text.startsWith("\ufeff") ? text.slice(1) : text;
-}
-
-/** Decodes UTF-16. `low` is the index of the low byte in each pair of bytes. */
-function decodeUtf16(bytes: Uint8Array, low: 0 | 1): string {
-  return textFromCodes(bytes.length >> 1, (at) => bytes[2 * at + low] | (bytes[2 * at + 1 - low] << 8));
-}
-
-function decodeLatin1(bytes: Uint8Array): string {
-  return textFromCodes(bytes.length, (at) => bytes[at]);
-}
-
-const CHUNK_LENGTH = 4096;
-
-function textFromCodes(length: number, codeAt: (at: number) => number): string {
-  let text = "";
-  for (let from = 0; from < length; from += CHUNK_LENGTH) {
-    text += String.fromCharCode(
-      ...Array.from({ length: Math.min(CHUNK_LENGTH, length - from) }, (_, i) => codeAt(from + i)),
-    );
+  const encoding = markedEncoding(bytes) ?? "utf-8";
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    const line = decodeLossily(bytes).split("\ufffd", 1)[0].split("\n").length;
+    throw new Error(`line ${line} is not valid ${encoding.toUpperCase()}; save the file as UTF-8`);
   }
-  return text;
 }
 
-function hasSameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
+/** Decodes like `decodeTextFile`, but replaces invalid bytes with U+FFFD. Use it only for text that is not stored. */
+export function decodeLossily(bytes: Uint8Array): string {
+  return new TextDecoder(markedEncoding(bytes)).decode(bytes);
+}
+
+/** Decodes a `.properties` file. As in Java, a file that is not valid Unicode is Latin-1. */
+export function decodeProperties(bytes: Uint8Array): string {
+  try {
+    return decodeTextFile(bytes);
+  } catch {
+    // For `TextDecoder`, "latin1" means Windows-1252.
+    return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+  }
 }

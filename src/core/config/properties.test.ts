@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../base/random.js";
-import { decodeTextFile } from "./file-text.js";
+import { decodeProperties } from "./file-text.js";
 import { formatProperties, parseProperties } from "./properties.js";
 
 function read(text: string): Record<string, string> {
@@ -67,7 +67,7 @@ test("any file content is parsed in linear time", () => {
   for (let seed = 1; seed <= 500; seed++) {
     const random = new SeededRandom(seed);
     const bytes = Uint8Array.from({ length: random.below(60) }, () => random.below(256));
-    for (const [name, { value }] of parseProperties(decodeTextFile(bytes))) {
+    for (const [name, { value }] of parseProperties(decodeProperties(bytes))) {
       assert.deepEqual(read(formatProperties({ [name]: value })), { [name]: value }, `seed ${seed}`);
     }
   }
@@ -85,13 +85,12 @@ test("files are decoded in the encodings that Java and common editors use", () =
     "UTF-8": Buffer.from(text),
     "UTF-8 with a mark": Buffer.from(`\ufeff${text}`),
     "Latin-1": Buffer.from(text, "latin1"),
-    "UTF-16 LE": utf16(false),
-    "UTF-16 BE": utf16(true),
     "UTF-16 LE with a mark": Buffer.concat([Buffer.from([0xff, 0xfe]), utf16(false)]),
     "UTF-16 BE with a mark": Buffer.concat([Buffer.from([0xfe, 0xff]), utf16(true)]),
   };
   for (const [encoding, bytes] of Object.entries(files)) {
-    assert.deepEqual(read(decodeTextFile(bytes)), { "broker.rack": "München" }, encoding);
+    assert.deepEqual(read(decodeProperties(bytes)), { "broker.rack": "München" }, encoding);
   }
-  assert.equal(decodeTextFile(Buffer.from("\ufffd")), "\ufffd");
+  assert.equal(decodeProperties(Buffer.from("\ufffd")), "\ufffd");
+  assert.equal(decodeProperties(Uint8Array.of(0x80, 0xfc)), "\x80ü");
 });

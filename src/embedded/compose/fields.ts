@@ -25,6 +25,6 @@ export function readText(path: string): string {
   try {
     return decodeTextFile(readFileSync(path)).replaceAll("\r\n", "\n");
   } catch (error) {
-    throw new Failure(`A file cannot be read: ${messageOf(error)}.`);
+    throw new Failure(`${path} cannot be read: ${messageOf(error)}.`);
   }
 }

@@ -47,11 +47,13 @@ const CODE = "INVALID_OPTION";
 /** Reads the file that the option `source` names. Throws a usage `Failure` that names the invalid field. */
 export async function readSeedFile(source: string, path: string): Promise<Seed> {
   const invalid = (reason: string) => new Failure(`${source} ${path}: ${reason}`, "", ExitCode.usage);
-  const bytes = await readFile(path).catch((error: unknown) => {
-    throw invalid(`the file cannot be read: ${messageOf(error)}.`);
-  });
+  const text = await readFile(path)
+    .then(decodeTextFile)
+    .catch((error: unknown) => {
+      throw invalid(`the file cannot be read: ${messageOf(error)}.`);
+    });
   try {
-    return parseSeed(decodeTextFile(bytes), dirname(path));
+    return parseSeed(text, dirname(path));
   } catch (error) {
     throw error instanceof HoldfastError ? invalid(error.message) : error;
   }

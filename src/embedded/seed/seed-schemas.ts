@@ -69,6 +69,6 @@ function readSchemaFile(place: string, path: string): string {
   try {
     return decodeTextFile(readFileSync(path));
   } catch (error) {
-    throw new HoldfastError(CODE, `${place}.file cannot be read: ${messageOf(error)}.`);
+    throw new HoldfastError(CODE, `${place}.file ${path} cannot be read: ${messageOf(error)}.`);
   }
 }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import { Guardian } from "../../cluster/guardian.js";
 import { type ConfigFiles, MISSING_FILE } from "../../core/config/config-files.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeProperties } from "../../core/config/file-text.js";
 import { PROCESS_FILES } from "../../runtime/process/config-files.js";
 
 /** A file or folder of a container. */
@@ -39,7 +39,7 @@ export class ContainerFiles {
   read(path: string): ReturnType<ConfigFiles["read"]> {
     const found = this.find(path);
     if (found === null) return { problem: MISSING_FILE };
-    return typeof found === "string" ? PROCESS_FILES.read(found) : { text: decodeTextFile(found) };
+    return typeof found === "string" ? PROCESS_FILES.read(found) : { text: decodeProperties(found) };
   }
 
   /** Returns a path at which a broker can read the file; null if the container has no such file. */

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
 import type { BrokerNames } from "../../core/config/catalogue.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeLossily } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { readProblem } from "../process/config-files.js";
 import { wallMs } from "../time/real-time.js";
@@ -110,7 +110,7 @@ function openFile(
   const format = start === JKS_START ? "JKS" : PKCS12_START.test(start) ? "PKCS#12" : "PEM";
   const password = values.optionalText(passwordSetting);
   try {
-    if (format === "PEM") return { ...readPem(decodeTextFile(bytes)), isPem: true, error };
+    if (format === "PEM") return { ...readPem(decodeLossily(bytes)), isPem: true, error };
     return { ...(format === "JKS" ? readJks : readPkcs12)(bytes, password), isPem: false, error };
   } catch (thrown) {
     if (thrown instanceof KeyStoreError) throw error(`the ${format} file cannot be read: ${thrown.message}`);
@@ -131,7 +131,7 @@ function readStore(location: string, error: NamedStore["error"], mayBeFolder = f
   }
   const read = (name: string): Buffer =>
     readStore(join(location, name), (reason) => error(`it is a folder, so it needs ${name}: ${reason}`));
-  return Buffer.from(SECRET_FILES.map((name) => decodeTextFile(read(name))).join("\n"));
+  return Buffer.from(SECRET_FILES.map((name) => decodeLossily(read(name))).join("\n"));
 }
 
 /** Returns the keys that the key's password or the store's password decrypts; at least one. */

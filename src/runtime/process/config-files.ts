@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { type ConfigFiles, MISSING_FILE } from "../../core/config/config-files.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeProperties } from "../../core/config/file-text.js";
 
 /** The files and the environment of this process. */
 export const PROCESS_FILES: ConfigFiles = {
   read(path) {
     try {
-      return { text: decodeTextFile(readFileSync(path)) };
+      return { text: decodeProperties(readFileSync(path)) };
     } catch (error) {
       return { problem: readProblem(error) };
     }

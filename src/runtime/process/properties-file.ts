@@ -4,7 +4,7 @@ import {
   environmentProperties,
   listenersFromAdvertised,
 } from "../../core/config/environment.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeProperties } from "../../core/config/file-text.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { type ConfigSources, type NodeConfigResult, nodeConfigFrom } from "../../core/config/node-config-from.js";
 import { type Property, parseProperties } from "../../core/config/properties.js";
@@ -71,7 +71,7 @@ export function loadConfig(options: ConfigOptions): LoadedConfig {
 
 function readProperties(path: string): ReadonlyMap<string, Property> {
   try {
-    return parseProperties(decodeTextFile(readFileSync(path)));
+    return parseProperties(decodeProperties(readFileSync(path)));
   } catch (error) {
     throw new StartFailure(`The configuration file ${path} cannot be read: ${(error as Error).message}.`, 2);
   }

@@ -1,13 +1,13 @@
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { formatOffsets, type SavedOffset } from "../../../admin/groups/offsets-file";
-import { decodeTextFile } from "../../../core/config/file-text";
 import type { Reading } from "../../shapes";
 import { partitionName } from "../../why-lag";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { counted, ErrorNote, FieldError, findFieldError } from "../ui/parts";
 import { saveFile } from "../ui/save-file";
+import { readTextFile } from "../ui/text-file";
 import type { Group } from "./group";
 
 /** Value of the option for all partitions. No partition can have this name. */
@@ -186,7 +186,7 @@ function UndoReset({ path, plan }: { path: string } & Pick<Plan, "plan">) {
 }
 
 async function requestValue(to: string, value: string, file: File | undefined): Promise<string | number> {
-  if (file !== undefined) return decodeTextFile(new Uint8Array(await file.arrayBuffer()));
+  if (file !== undefined) return readTextFile(file);
   if (to === "time") return new Date(value).getTime();
   return to === "group" ? value : Number(value);
 }

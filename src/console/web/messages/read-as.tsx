@@ -9,7 +9,6 @@ import {
   type PartFormats,
   type SchemaFormat,
 } from "../../../admin/search/part-formats";
-import { decodeTextFile } from "../../../core/config/file-text";
 import { isJson } from "../../../schemas/json-text";
 import type { SchemaPart } from "../../../schemas/schema-id";
 import { useAction } from "../ui/act";
@@ -18,6 +17,7 @@ import { backend } from "../ui/backend";
 import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { loadPreference, savePreference } from "../ui/keep";
 import { Dialog, ErrorNote } from "../ui/parts";
+import { readTextFile } from "../ui/text-file";
 
 const PARTS = ["key", "value"] as const;
 
@@ -169,9 +169,7 @@ async function fetchMessages(value: SchemaFormat): Promise<string[]> {
 
 /** Reads the files, and puts first the one that no other imports. */
 async function readFiles(chosen: readonly File[]): Promise<SchemaFormat> {
-  const files = await Promise.all(
-    chosen.map(async (file) => ({ name: file.name, text: decodeTextFile(new Uint8Array(await file.arrayBuffer())) })),
-  );
+  const files = await Promise.all(chosen.map(async (file) => ({ name: file.name, text: await readTextFile(file) })));
   const imported = new Set(files.flatMap(({ text }) => importsOf(text).map((path) => path.split("/").at(-1))));
   return { files: files.sort((a, b) => Number(imported.has(a.name)) - Number(imported.has(b.name))) };
 }

@@ -1,5 +1,5 @@
 import type { Uuid } from "../../base/uuid.js";
-import { decodeTextFile } from "../../config/file-text.js";
+import { decodeProperties } from "../../config/file-text.js";
 import { formatProperties, type Property, parseProperties } from "../../config/properties.js";
 import { type Disk, DiskError } from "../../ports/index.js";
 import { asciiBytes, asciiText } from "../files/checkpoint-file.js";
@@ -92,7 +92,7 @@ export function readVersionStamp(disk: Disk, directory: string): VersionStamp | 
 
 function readProperties(disk: Disk, path: string): ReadonlyMap<string, Property> | null {
   const bytes = readBytes(disk, path);
-  return bytes === null ? null : parseProperties(decodeTextFile(bytes));
+  return bytes === null ? null : parseProperties(decodeProperties(bytes));
 }
 
 /** Returns the text of a small file, or null if it is missing. Throws DiskError. */
