@@ -133,6 +133,11 @@ test("unknown config names cause warnings, not errors", () => {
   );
 });
 
+test("the warning about a renamed config gives its new name", () => {
+  const { warnings } = read(`${COMBINED}holdfast.unread.answers.max.bytes=3000000\n`);
+  assert.match(warnings[0].message, /its name is now holdfast\.buffered\.responses\.max\.bytes; it is ignored/);
+});
+
 test("the names that other images derive from their store variables cause no warning", () => {
   assert.deepEqual(read(`${COMBINED}ssl.keystore.filename=a.jks\nssl.key.credentials=key\n`).warnings, []);
 });

@@ -138,6 +138,7 @@ export function describeIgnoredConfigs(names: Iterable<string>): string | null {
  */
 export function describeUnknownConfig(name: string): string | null {
   if (REMOVED.has(name)) return "Apache Kafka removed it";
+  if (name === "holdfast.unread.answers.max.bytes") return "its name is now holdfast.buffered.responses.max.bytes";
   // Other images copy these from their variables, which this image needs too.
   if (hasForeignPrefix(name) || /^ssl\.(key|keystore|truststore)\.(filename|credentials)$/.test(name)) return null;
   const suggestion = findSimilarName(name, brokerDefinitions.keys());

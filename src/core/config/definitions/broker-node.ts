@@ -346,13 +346,6 @@ export const brokerNode = [
     "Maximum memory for responses that clients have not read yet. Fetch responses shrink as it fills, and at the limit, fetches wait. Followers are not limited. A low `holdfast.memory.limit.bytes` lowers the default.",
     { min: 1048576 },
   ),
-  int(
-    "holdfast.unread.answers.max.bytes",
-    268435456,
-    "medium",
-    "Earlier name of `holdfast.buffered.responses.max.bytes`.",
-    { min: 1048576, isInternal: true },
-  ),
   boolean(
     "holdfast.schema.registry",
     false,

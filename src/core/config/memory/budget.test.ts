@@ -53,10 +53,8 @@ test("the cleaner's buffer follows the limit until a dynamic config sets it", ()
   assert.equal(sizeOf({ [LIMIT]: String(GIB) }, new Map([[CLEANER, String(128 * MIB)]])), 128 * MIB);
 });
 
-test("the former name of the limit on responses is accepted, but the current name takes precedence", () => {
-  const earlier = { "holdfast.unread.answers.max.bytes": "3000000" };
+test("the limit on responses sets their share", () => {
   const sizeOf = (properties: Record<string, string>): number => brokerConfigOf(properties).memory.shares.responses;
   assert.equal(sizeOf({}), 256 * MIB);
-  assert.equal(sizeOf(earlier), 3_000_000);
-  assert.equal(sizeOf({ ...earlier, "holdfast.buffered.responses.max.bytes": "2000000" }), 2_000_000);
+  assert.equal(sizeOf({ "holdfast.buffered.responses.max.bytes": "2000000" }), 2_000_000);
 });

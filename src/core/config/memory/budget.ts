@@ -13,23 +13,19 @@ export interface ShareRule {
   readonly percent: number;
   /** Size beyond which more memory is of no use. It also applies to a node without a limit. */
   readonly maxMib: number;
-  /** Configs that set the share, in order of precedence. */
-  readonly configs?: readonly string[];
+  /** Config that sets the share. */
+  readonly config?: string;
 }
 
 /** What the percentages leave is for connections, replication, spare buffers and garbage. */
 const RULES: Readonly<Record<MemoryShare, ShareRule>> = {
   heap: { percent: 35, maxMib: UNLIMITED },
-  requests: { percent: 8, maxMib: 256, configs: ["queued.max.request.bytes"] },
-  responses: {
-    percent: 10,
-    maxMib: 256,
-    configs: ["holdfast.buffered.responses.max.bytes", "holdfast.unread.answers.max.bytes"],
-  },
+  requests: { percent: 8, maxMib: 256, config: "queued.max.request.bytes" },
+  responses: { percent: 10, maxMib: 256, config: "holdfast.buffered.responses.max.bytes" },
   tls: { percent: 4, maxMib: 128 },
   tails: { percent: 4, maxMib: 32 },
   indexes: { percent: 2, maxMib: 16 },
-  cleaner: { percent: 6, maxMib: 128, configs: ["log.cleaner.dedupe.buffer.size"] },
+  cleaner: { percent: 6, maxMib: 128, config: "log.cleaner.dedupe.buffer.size" },
   workers: { percent: 5, maxMib: 256 },
 };
 
@@ -92,8 +88,9 @@ export function memoryBudget(
 ): MemoryBudget {
   const limitBytes = configuredBytes > 0 ? configuredBytes : (limits?.memoryBytes ?? UNLIMITED);
   const sizeOf = (share: MemoryShare): number => {
-    const name = RULES[share].configs?.find((each) => properties.has(each));
-    if (name === undefined) return (share === "heap" ? limits?.heapBytes : null) ?? defaultShare(share, limitBytes);
+    const name = RULES[share].config;
+    if (name === undefined || !properties.has(name))
+      return (share === "heap" ? limits?.heapBytes : null) ?? defaultShare(share, limitBytes);
     const bytes = Number(properties.get(name));
     return bytes > 0 ? bytes : UNLIMITED;
   };
@@ -119,7 +116,7 @@ export function heapPartScale(part: HeapPart, budget: MemoryBudget): number {
 
 /** Returns the default of a config that sets a share; null for any other config. */
 export function budgetedDefault(name: string, { limitBytes }: MemoryBudget): number | null {
-  const share = MEMORY_SHARES.find((each) => RULES[each].configs?.includes(name));
+  const share = MEMORY_SHARES.find((each) => RULES[each].config === name);
   // Clients expect Apache Kafka's default for `queued.max.request.bytes`, which is −1.
   return share === undefined || share === "requests" ? null : defaultShare(share, limitBytes);
 }
@@ -134,7 +131,7 @@ export function budgetWarning({ limitBytes, shares }: MemoryBudget, availableByt
   if (MEMORY_SHARES.reduce((sum, share) => sum + shares[share], PROGRAM_BYTES) <= limitBytes) return null;
   const raised = MEMORY_SHARES.filter((share) => shares[share] > defaultShare(share, limitBytes)).map((share) => {
     const size = shares[share] === UNLIMITED ? "unlimited" : formatBytes(shares[share]);
-    const name = RULES[share].configs?.[0] ?? "--max-old-space-size";
+    const name = RULES[share].config ?? "--max-old-space-size";
     return `${name} is ${size} instead of ${formatBytes(defaultShare(share, limitBytes))}`;
   });
   return `${limit}, and these settings do not fit: ${raised.join("; ")}. Remove them, or raise the limit.`;
