@@ -3,7 +3,6 @@ import { groupPartitionsByTopic, type TopicPartition } from "../core/base/topic-
 import { Apis } from "../core/protocol/apis.js";
 import type { DescribeLogDirsResponse } from "../core/protocol/messages/35-describe-log-dirs.js";
 import { type Finding, finding } from "../core/server/health/findings.js";
-import { kindOfReason } from "../core/storage/retained/copy-folders.js";
 import { COPY_KINDS, type CopyKind, type RetainedCopy, summaryOf } from "../core/storage/retained/retained-copy.js";
 import { Failure } from "../runtime/failure.js";
 import type { Admin } from "./admin.js";
@@ -52,12 +51,12 @@ export async function fetchHealth(
   return new Map((await Promise.all([...brokers].sort((a, b) => a - b).map(ask))).flat());
 }
 
-/** Returns the copies in a report. Earlier releases send no kind, and a later one's may be unknown. */
+/** Returns the copies in a report. A kind that only a later release knows counts as set aside. */
 export function copiesIn({ setAside }: BrokerHealth): (RetainedCopy & { readonly untilMs: number })[] {
-  return setAside.map((copy) => {
-    if (Object.hasOwn(COPY_KINDS, copy.kind)) return { ...copy, kind: copy.kind as CopyKind };
-    return { ...copy, kind: copy.fromOffset < 0 ? "stray" : kindOfReason(copy.reason) };
-  });
+  return setAside.map((copy) => ({
+    ...copy,
+    kind: Object.hasOwn(COPY_KINDS, copy.kind) ? (copy.kind as CopyKind) : "set-aside",
+  }));
 }
 
 export function summarizeDamage(reports: HealthReports, listsCutTails = false): DamageSummary {

@@ -65,11 +65,6 @@ export async function findErasable(admin: Admin, broker: number, path: string): 
 
 export async function eraseRetained(admin: Admin, { broker, topic, path }: ListedCopy): Promise<void> {
   const link = await admin.broker(broker);
-  const { errorCode, errorMessage, isErased } = await link.call(Apis.DescribeCluster, { eraseCopy: { topic, path } });
+  const { errorCode, errorMessage } = await link.call(Apis.DescribeCluster, { eraseCopy: { topic, path } });
   throwIfError(errorCode, errorMessage, `Cannot erase ${path}`, onTopic("delete", topic));
-  if (!isErased)
-    throw new Failure(
-      `Broker ${broker} is of an earlier release, which cannot erase a copy.`,
-      "Remove the folder on its machine.",
-    );
 }

@@ -47,11 +47,6 @@ export async function listUndoable(admin: Admin): Promise<UndoList> {
       offsets: entry.partitions.reduce((sum, { from, to }) => sum + to - from, 0),
       partitions: entry.partitions.map((range, partition) => ({ partition, ...range })),
       isComplete: entry.partitions.every(({ isComplete }) => isComplete),
-      // Earlier releases report only which partitions are incomplete.
-      missing:
-        entry.missing.length > 0
-          ? entry.missing
-          : entry.partitions.flatMap(({ isComplete }, partition) => (isComplete ? [] : { partition, ranges: [] })),
     })),
   };
 }

@@ -136,15 +136,12 @@ function inProcessFailure(problem: string): Failure {
 
 /** Sends one command to the supervisor that listens at `path`. */
 export async function sendControl(path: string, request: ControlRequest): Promise<readonly ProcessReport[]> {
-  const reply = await send(path, request);
-  return "processes" in reply ? reply.processes : [];
+  return (await send<{ processes: readonly ProcessReport[] }>(path, request)).processes;
 }
 
 /** Saves a snapshot of the cluster whose supervisor listens at `path`. */
 export async function saveSnapshot(path: string, file: string): Promise<SnapshotSummary> {
-  const reply = await send(path, { file });
-  if ("saved" in reply) return reply.saved;
-  throw new Failure("The cluster's supervisor cannot save snapshots.", "Is it running an older release of Holdfast?");
+  return (await send<{ saved: SnapshotSummary }>(path, { file })).saved;
 }
 
 /**
@@ -164,18 +161,13 @@ export function skipTime(path: string, skipMs: number, areSilent: boolean): Prom
 }
 
 async function requestTimeChange(path: string, request: RestoreRequest | SkipRequest): Promise<number> {
-  const reply = await send(path, request);
-  if ("now" in reply) return reply.now;
-  throw new Failure(
-    "The cluster's supervisor does not support this command.",
-    "Is it running an older release of Holdfast?",
-  );
+  return (await send<{ now: number }>(path, request)).now;
 }
 
-async function send(path: string, request: Request): Promise<SuccessReply> {
+async function send<Reply extends SuccessReply>(path: string, request: Request): Promise<Reply> {
   const socket = createConnection(path);
   try {
-    return await requestReply(socket, request);
+    return (await requestReply(socket, request)) as Reply;
   } finally {
     socket.destroy();
   }

@@ -6,6 +6,7 @@ import { after, before, describe, test } from "node:test";
 import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
 import { read } from "../house/source.js";
 import { buildImage, IMAGE } from "../image/podman.js";
+import { LAST_RELEASE } from "../support/commit-build.js";
 import { repositoryRoot } from "../support/repository.js";
 import { toolSkipReason } from "../support/tools.js";
 import { assertStored, type Counts, Load } from "./load.js";
@@ -19,8 +20,6 @@ const image = { repository, tag };
 /** The size that one step gives the volumes. It cannot shrink again. */
 const persistence = { size: "100Gi" };
 const [GUIDE_VALUES, GUIDE_POD] = read("docs/guide/kubernetes.md").match(/(?<=```yaml\n)[^`]+/g) ?? assert.fail();
-/** The commit whose chart the first revision has. */
-const RELEASED = "4dd88f39";
 /** The hook cannot know that the variable is missing, but no node starts without it. */
 const WRONG = { image, config: { "log.roll.ms": `\${env:MISSING}` }, seed: { topics: ["early"] } };
 /** Like an authority that cert-manager has renewed, it has the name of the generated one, but another key. */
@@ -120,7 +119,7 @@ describe("the chart on real pods", { skip: toolSkipReason("micromamba", "--versi
   step(
     "after a wrong value in the upgrade from the released chart, a second pod that is killed comes back",
     async () => {
-      execFileSync("git", ["archive", `--output=${node.folder}/old.tgz`, `${RELEASED}:deploy/helm`], {
+      execFileSync("git", ["archive", `--output=${node.folder}/old.tgz`, `${LAST_RELEASE}:deploy/helm`], {
         cwd: repositoryRoot(),
       });
       await release.helm("install", "old.tgz", "--values", node.save("values.yaml", { image }), "--wait");

@@ -1,4 +1,5 @@
-// Apache Kafka and earlier releases do not take part in the agreement on tombstones (decision 93).
+// Compacted topics across upgrades, and next to Apache Kafka, which takes no part in the agreement on tombstones
+// (decision 93).
 import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,12 +11,13 @@ import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { makeTopic, until, untilCoordinated, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
-import { buildCommit } from "../support/commit-build.js";
+import { buildCommit, LAST_RELEASE } from "../support/commit-build.js";
 import { MAIN } from "../support/main-process.js";
 import { freePorts, NodeGroup } from "../support/node-group.js";
 import { allRecords, WAIT_MS } from "../support/records.js";
 
-const LAST_COMMIT_WITHOUT_AGREEMENT = "d2b29ce2";
+/** A commit before the last release. Its data must open, but its nodes need not work with ours. */
+const EARLIER_COMMIT = "69123edb";
 const TOPIC = "accounts";
 const IDS = [1, 2, 3];
 
@@ -136,15 +138,31 @@ class Accounts {
   }
 }
 
+/** Sets the program that a node runs from its next start. */
+function run(nodes: NodeGroup, id: number, main: string): void {
+  const { command } = nodes.node(id);
+  nodes.node(id).command = { ...command, args: command.args.with(0, main) };
+}
+
+async function startOnCommit(t: TestContext, commit: string): Promise<Accounts> {
+  const { root } = await buildCommit(commit);
+  return Accounts.start(t, (nodes) => IDS.map((id) => run(nodes, id, join(root, "bin", "holdfast.js"))));
+}
+
+test("a cluster of an earlier commit keeps its committed records if it is stopped, upgraded and started", async (t) => {
+  const accounts = await startOnCommit(t, EARLIER_COMMIT);
+  const { nodes } = accounts;
+  await accounts.missRound(3);
+  await accounts.restart(3);
+  await Promise.all(IDS.map((id) => nodes.node(id).stop(WAIT_MS)));
+  for (const id of IDS) run(nodes, id, MAIN);
+  await nodes.start();
+  await untilServing(nodes, WAIT_MS);
+  await accounts.assertTables();
+});
+
 test("a compacted topic stays right, and loses its tombstones, at each stage of a rolling upgrade", async (t) => {
-  const { root } = await buildCommit(LAST_COMMIT_WITHOUT_AGREEMENT);
-  const run = (nodes: NodeGroup, id: number, main: string): void => {
-    const { command } = nodes.node(id);
-    nodes.node(id).command = { ...command, args: command.args.with(0, main) };
-  };
-  const accounts = await Accounts.start(t, (nodes) =>
-    IDS.map((id) => run(nodes, id, join(root, "bin", "holdfast.js"))),
-  );
+  const accounts = await startOnCommit(t, LAST_RELEASE);
   for (const id of IDS) {
     await accounts.missRound(id);
     run(accounts.nodes, id, MAIN);

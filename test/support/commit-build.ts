@@ -13,6 +13,9 @@ export interface Build {
   readonly root: string;
 }
 
+/** The commit from which tests make a rolling upgrade. */
+export const LAST_RELEASE = "86ed7544";
+
 const ROOT = repositoryRoot();
 export const THIS_TREE: Build = { name: "this tree", root: ROOT };
 

@@ -81,7 +81,7 @@ async function fetchRemotes(
   return remotes;
 }
 
-/** Earlier releases report no role, and their unclean elections ignore it. */
+/** A broker reports no role while its own metadata still shows a leader. */
 function candidacyOf(found: ReplicaHealth, leaderEpoch: number): ReplicaEvidence["candidacy"] {
   const { candidacy, lastEpoch, damage } = found;
   const role = candidacy?.role;

@@ -1,15 +1,13 @@
-import { ZERO_UUID } from "../base/uuid.js";
 import { UNKNOWN_NODE, type WrongPeer } from "../ports/index.js";
 import { type Api, Apis, type ResponseOf } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
-import { type ApiVersionsResponse, OWN_CLIENT } from "../protocol/messages/18-api-versions.js";
+import type { ApiVersionsResponse } from "../protocol/messages/18-api-versions.js";
 import type { Input } from "../protocol/schema.js";
 
 /** The process that a connection must lead to. Absent ids are not compared. */
 export interface ExpectedPeer {
   readonly clusterId?: string | undefined;
   readonly nodeId?: number | undefined;
-  readonly incarnationId?: string | undefined;
 }
 
 /** Sends a request on the connection that is being checked. `done` is not called if that connection ends. */
@@ -34,16 +32,12 @@ export function identifyPeer(
   ask: Ask,
   done: (wrong: WrongPeer | null) => void,
 ): void {
-  const { clusterId, incarnationId = ZERO_UUID } = expected;
+  const { clusterId } = expected;
   const conclude = (found: Ids | null): void => done(compare(expected, found ?? NO_IDS, first.isOtherIncarnation));
   const serves = ({ key }: Api): boolean => first.apiKeys.some(({ apiKey }) => apiKey === key);
   const named = first.responder ?? first.linkReport;
   if (named !== null || clusterId === undefined) conclude(named);
-  else if (first.supportedFeatures.some(({ name }) => name.startsWith("holdfast."))) {
-    if (incarnationId !== ZERO_UUID && !first.isOtherIncarnation) done(null);
-    // An earlier release ignores a report without a cluster id, but responds with its own.
-    else ask(Apis.ApiVersions, 3, { ...OWN_CLIENT, linkReport: {} }, ({ linkReport }) => conclude(linkReport));
-  } else if (serves(Apis.Vote)) {
+  else if (serves(Apis.Vote)) {
     // A controller of Apache Kafka compares the cluster id before it rejects a request without a partition.
     ask(Apis.Vote, 0, { clusterId }, ({ errorCode }) =>
       done(errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID ? { kind: "other-cluster", ...NO_IDS } : null),

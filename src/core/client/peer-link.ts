@@ -200,7 +200,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
         return;
       }
       const { membership } = this.ports;
-      identifyPeer({ clusterId: membership?.clusterId, nodeId, incarnationId }, response, ask, (wrong) => {
+      identifyPeer({ clusterId: membership?.clusterId, nodeId }, response, ask, (wrong) => {
         membership?.onChecked({ nodeId, host: this.host, port: this.port }, wrong);
         this.onIdentified(wrong);
         if (this.wrongPeer === null) handler.onResponse(response, version);

@@ -4,7 +4,7 @@
 import { array, bool, bytes, encodableArray, int16, int32, int64, string, struct, uuid } from "./schema.js";
 
 const optional = (tag: number) => struct("2+", { nullable: "2+", default: null, tag });
-/** See `MissingRecords`. Earlier releases omit it. */
+/** See `MissingRecords`. */
 const missing = array("2+", { tag: 0 }).of({
   partition: int32("2+"),
   ranges: array("2+").of({ from: int64("2+"), to: int64("2+") }),

@@ -108,7 +108,7 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       bytes: int64("2+"),
       timeMs: int64("2+"),
       reason: string("2+"),
-      /** A `CopyKind`; empty in earlier releases. */
+      /** A `CopyKind`. */
       kind: string("2+", { tag: 0 }),
       topicId: uuid("2+", { tag: 1 }),
       isUnreadable: bool("2+", { tag: 2 }),
@@ -143,9 +143,9 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
       takeoverToken: string("2+"),
       laterRecords: string("2+"),
     }),
-    /** Location of the broker's remote store; empty if it has none, and in earlier releases. */
+    /** Location of the broker's remote store; empty if it has none. */
     store: string("2+", { tag: 11 }),
-    /** What the broker knows to be wrong; null in earlier releases. `nodeId` is −1 if no single node is at fault. */
+    /** What the broker knows to be wrong. `nodeId` is −1 if no single node is at fault. */
     findings: array("2+", { nullable: "2+", default: null, tag: 20 }).of({
       cause: string("2+"),
       level: string("2+"),

@@ -30,7 +30,7 @@ const RETENTION_DEFAULTS = {
   deleteRetentionMs: int64("0+"),
   offsetsRetentionMs: int64("0+"),
   transactionalIdExpirationMs: int64("0+"),
-  /** 0 for CreateTime, 1 for LogAppendTime; −1 for earlier releases. */
+  /** 0 for CreateTime, 1 for LogAppendTime. */
   timestampType: int8("0+", { default: -1, tag: 0 }),
 };
 

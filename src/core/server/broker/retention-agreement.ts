@@ -112,7 +112,7 @@ export class RetentionAgreement implements RetentionSource {
     if (!this.difference.isLogged || this.difference.text === "") return [];
     const own = this.ownDefaults();
     const isOutvoted = (field: keyof RetentionDefaults): boolean =>
-      majorityView([false, ...others.map((each) => differs(each, own, field))]).upper > 0;
+      majorityView([false, ...others.map((each) => each[field] !== own[field])]).upper > 0;
     return [...new Set(FIELDS.filter(isOutvoted).map((field) => GUARDS[field].name))];
   }
 
@@ -131,7 +131,7 @@ export class RetentionAgreement implements RetentionSource {
   /** The defaults in this broker's file; null unless a dynamic config changes them. */
   get fileDefaults(): RetentionDefaults | null {
     const own = this.ownDefaults();
-    return FIELDS.some((field) => differs(this.defaultsInFile, own, field)) ? this.defaultsInFile : null;
+    return FIELDS.some((field) => this.defaultsInFile[field] !== own[field]) ? this.defaultsInFile : null;
   }
 
   /** Returns the configs to send in a heartbeat. */
@@ -260,7 +260,7 @@ export class RetentionAgreement implements RetentionSource {
   private warnOfDifferences(witnesses: readonly Witness[]): void {
     const own = this.ownDefaults();
     const differences = witnesses.flatMap(({ brokerId, defaults }) => {
-      const names = FIELDS.filter((field) => defaults !== null && differs(defaults, own, field));
+      const names = FIELDS.filter((field) => defaults !== null && defaults[field] !== own[field]);
       return [...new Set(names.map((field) => `${GUARDS[field].name} on broker ${brokerId}`))];
     });
     const text = differences.sort().join(", ");
@@ -286,11 +286,6 @@ function fromFields(valueFor: (field: keyof RetentionDefaults) => number | boole
 /** Returns the defaults of the witnesses that have reported theirs. */
 function defaultsOf(witnesses: readonly Witness[] | null | undefined): RetentionDefaults[] {
   return witnesses?.flatMap(({ defaults }) => defaults ?? []) ?? [];
-}
-
-/** Earlier releases do not report their timestamp type. */
-function differs(other: RetentionDefaults, own: RetentionDefaults, field: keyof RetentionDefaults): boolean {
-  return other[field] !== own[field] && !(field === "timestampType" && other.timestampType < 0);
 }
 
 /**

@@ -9,10 +9,9 @@ import type { RaftNode } from "../../raft/raft-node.js";
 /**
  * Feature that a broker lists in its ApiVersions response if it steps down as leader on losing
  * contact with the controller. Brokers without this feature are fenced only when their session
- * expires. The feature is listed only in responses to nodes of this cluster. Brokers also advertise
- * its former name, so that releases can be mixed during an upgrade.
+ * expires. The feature is listed only in responses to nodes of this cluster.
  */
-export const STEPS_DOWN_FEATURES: readonly string[] = ["holdfast.steps.down", "holdfast.yields"];
+export const STEPS_DOWN_FEATURE = "holdfast.steps.down";
 /**
  * Minimum time, in ms, that the previous quorum leader has to respond to this node's probe, even if
  * it has been silent for a long time.
@@ -263,7 +262,7 @@ class ProbedBroker {
    * the controller.
    */
   get stepsDown(): boolean {
-    return this.probe.features.some((name) => STEPS_DOWN_FEATURES.includes(name));
+    return this.probe.features.includes(STEPS_DOWN_FEATURE);
   }
 
   /** Stops probing a fenced broker until it is back in service. */

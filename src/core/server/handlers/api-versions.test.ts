@@ -56,11 +56,11 @@ test("features with a minimum level of 0 are listed only from version 4 on, and 
   assert.deepEqual([metadataVersion?.minVersionLevel, metadataVersion?.maxVersionLevel], [30, 30]);
 });
 
-test("a broker advertises its own features to other nodes, including the former name of holdfast.steps.down", () => {
+test("a broker advertises holdfast.steps.down to other nodes", () => {
   const software = { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" };
   const { supportedFeatures } = new FrontBench().connect().call(Apis.ApiVersions, 3, software);
   const own = supportedFeatures.map(({ name }) => name).filter((name) => name.startsWith("holdfast."));
-  assert.deepEqual(own, ["holdfast.steps.down", "holdfast.yields"]);
+  assert.deepEqual(own, ["holdfast.steps.down"]);
 });
 
 for (const [name, version] of [

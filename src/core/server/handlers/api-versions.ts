@@ -5,7 +5,7 @@ import { type Api, Apis, type ListenerKind, type ResponseOf } from "../../protoc
 import { ErrorCode } from "../../protocol/errors.js";
 import { type ApiVersionsRequest, OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
-import { STEPS_DOWN_FEATURES } from "../controller/silence-detector.js";
+import { STEPS_DOWN_FEATURE } from "../controller/silence-detector.js";
 import { isAuthorized } from "../front/access.js";
 import { toAdvertisedApi } from "../front/advertised.js";
 import { sharedHandler } from "../front/handler.js";
@@ -55,9 +55,7 @@ export const apiVersions = sharedHandler({
     const { features, offset } = scope.image;
     const supported = supportedFeatures(version);
     const isOwnSoftware = body.clientSoftwareName === OWN_SOFTWARE;
-    if (isOwnSoftware) {
-      for (const name of STEPS_DOWN_FEATURES) supported.push({ name, minVersion: 1, maxVersion: 1 });
-    }
+    if (isOwnSoftware) supported.push({ name: STEPS_DOWN_FEATURE, minVersion: 1, maxVersion: 1 });
     const hasTelemetry = scope.services.telemetry.isEnabled(scope.image);
     request.respond({
       apiKeys: connection.listener.served

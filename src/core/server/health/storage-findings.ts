@@ -2,7 +2,7 @@ import { counted } from "../../base/text.js";
 import { nameOf, type TopicPartition } from "../../base/topic-partition.js";
 import { abbreviate, type Finding, finding } from "./findings.js";
 
-/** The state of a node's logs. Earlier releases report these facts too, but no findings. */
+/** The state of a node's logs. */
 export interface StorageFacts {
   readonly offlineDirectories: readonly string[];
   readonly fullDirectories: readonly string[];
@@ -20,10 +20,13 @@ const NOT_DURABLE =
 export const RETENTION_HELD =
   "Retention is held, so nothing expires and the disks fill up. `holdfast retention` shows what would expire.";
 
+export function offlineFinding(id: number, path: string): Finding {
+  return finding("directory-offline", id, `The directory ${path} of broker ${id} has failed.`);
+}
+
 export function* storageFindings(id: number, facts: StorageFacts): Iterable<Finding> {
   const { damaged, setAsideFolders } = facts;
-  for (const path of facts.offlineDirectories)
-    yield finding("directory-offline", id, `The directory ${path} of broker ${id} has failed.`);
+  for (const path of facts.offlineDirectories) yield offlineFinding(id, path);
   if (damaged.length > 0) {
     const subject = damaged.length === 1 ? "1 replica is" : `${damaged.length} replicas are`;
     const names = damaged.map((each) => `${nameOf(each)} on broker ${id}`).sort();

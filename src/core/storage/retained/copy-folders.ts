@@ -34,8 +34,8 @@ export const MOVED: Cause = { kind: "spare", reason: "a spare copy, kept after t
 
 type Description = Cause & Pick<StoredCopy, "topicId" | "fromOffset" | "toOffset" | "timeMs" | "purgedMs">;
 
-/** Returns the kind of a copy whose description or report is in the old format, which has only the reason. */
-export function kindOfReason(reason: string): Cause["kind"] {
+/** Returns the kind of a copy whose description is in the old format, which has only the reason. */
+function kindOfReason(reason: string): Cause["kind"] {
   return [CUT_TAIL, MOVED].find((each) => each.reason === reason)?.kind ?? "set-aside";
 }
 

@@ -1,6 +1,5 @@
 package holdfast;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.nio.file.Path;
@@ -25,10 +24,7 @@ public final class Cluster extends Client implements AutoCloseable {
     var process = new ControlProcess(Installation.controlCommand());
     try {
       JsonElement started = process.call("start", options.with("protocol", PROTOCOL).fields, null);
-      // An older Holdfast in HOLDFAST_BIN reports no warnings.
-      if (started.getAsJsonObject().get("warnings") instanceof JsonArray warnings) {
-        warnings.forEach(warning -> warn(warning.getAsString()));
-      }
+      started.getAsJsonObject().getAsJsonArray("warnings").forEach(warning -> warn(warning.getAsString()));
       return new Cluster(new Remote(process, started));
     } catch (RuntimeException error) {
       process.close();
