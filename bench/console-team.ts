@@ -67,7 +67,7 @@ async function browse(url: string, headers: Record<string, string>, person: numb
   const pages = [
     ["throughput", "cluster-lag"],
     ["topics", "topic-figures"],
-    [`topics/${topic}`, `messages?topic=${topic}`],
+    [`topics/${topic}`, `topics?tab=messages&topic=${topic}`],
     [`groups/${topic}`],
     ["brokers"],
   ];

@@ -125,7 +125,7 @@ async function createTopicsAndGroups(stage: Stage): Promise<void> {
  */
 async function liveTail(stage: Stage): Promise<Record<string, number>> {
   await untilInSync(stage.cluster, "busy");
-  const page = await stage.page("messages?topic=busy");
+  const page = await stage.page("topics?tab=messages&topic=busy");
   await page.getByRole("button", { name: "Live tail" }).click();
   const ports = await recordPorts();
   let sent = 0;
@@ -165,7 +165,7 @@ async function bigRecord(stage: Stage): Promise<Record<string, number>> {
     await sender.open();
     await sender.sendTo(0, [{ key: null, value: new Uint8Array(BIG_BYTES).fill(97) }]);
   });
-  const page = await stage.page("messages?topic=big");
+  const page = await stage.page("topics?tab=messages&topic=big");
   await page.locator("[data-offset='0'] button").first().click();
   const begin = performance.now();
   await page.getByRole("button", { name: /^Show all/ }).click();

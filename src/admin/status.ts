@@ -8,7 +8,6 @@ import { type Admin, type ControllerView, findController, type QuorumView } from
 import { hidesTopics, mixedDurabilityFindings, summarizeDamage, summarizeDisks } from "./broker-health.js";
 import type { BrokerLink } from "./client/broker-link.js";
 import { unfencedBrokers } from "./client/metadata-views.js";
-import { withFormerNames } from "./former-names.js";
 import { type BrokerAddress, fetchReports } from "./health/broker-reports.js";
 import { surveyPartitions } from "./health/partition-facts.js";
 import { partitionMove, progressOf } from "./health/planned-work.js";
@@ -63,7 +62,7 @@ export async function clusterStatus(
     ...reports.findings.filter(({ cause }) => controller.exists || cause !== "cut-off"),
   ]);
   const moves = survey.moves.map(partitionMove);
-  const status: ClusterStatus = {
+  return {
     clusterId: metadata.clusterId ?? "",
     controller: controller.id,
     hasController: controller.exists,
@@ -97,7 +96,6 @@ export async function clusterStatus(
     }),
     healthy: findings.every(({ level }) => level !== "problem"),
   };
-  return withFormerNames(status, { absent: "missingBrokers" });
 }
 
 function lossFinding(lost: readonly string[]): Finding {

@@ -1,7 +1,6 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import type { Admin } from "./admin.js";
 import { clusterTimeMs } from "./cluster-time.js";
-import { withFormerNames } from "./former-names.js";
 import { logOffsets } from "./records/partition-offsets.js";
 import type { TransactionReport, TransactionsReport } from "./reports.js";
 import {
@@ -42,10 +41,7 @@ export async function reportTransactions(admin: Admin): Promise<TransactionsRepo
   const hanging = unowned.filter(isOld).map((each) => hangingReport(each, waiting));
   const transactions = [...hanging, ...owned].sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
   const more = Math.max(0, active.length - MAX_DESCRIBED_TRANSACTIONS);
-  return withFormerNames(
-    { now: await clusterTimeMs(admin), transactions, more, unreportedPartitions },
-    { untold: "unreportedPartitions" },
-  );
+  return { now: await clusterTimeMs(admin), transactions, more, unreportedPartitions };
 }
 
 function ownedReport(

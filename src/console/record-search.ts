@@ -14,8 +14,6 @@ const UTF8 = new TextEncoder();
 export interface SearchRequest extends StepRequest {
   readonly topic: string;
   readonly filter: RecordFilter;
-  /** Former way to pass one more condition of `filter.where`. */
-  readonly script?: string | undefined;
 }
 
 /** Tests records that were converted for the page. `notes` are about the answers, as in `Matcher`. */

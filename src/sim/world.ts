@@ -104,9 +104,9 @@ export class World extends ScenarioCluster implements SimulationObserver {
 
   /**
    * Starts all nodes on restored disks, with new checkers and clients. `partitions` holds
-   * the checkers' state at the time of the snapshot. The second argument remains for compatibility.
+   * the checkers' state at the time of the snapshot.
    */
-  startAgain(partitions: ReadonlyMap<string, PartitionChecker>, _history?: unknown): void {
+  startAgain(partitions: ReadonlyMap<string, PartitionChecker>): void {
     const { parts, workload } = this;
     this.checker.stop();
     workload.end();

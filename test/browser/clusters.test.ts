@@ -73,7 +73,7 @@ test("the cluster selector opens the current page for another cluster", async ()
     .waitFor();
   await page.getByText("Replace CLIENT_PROPERTIES_FILE with a file that contains this cluster's lines").waitFor();
   await checkLooks(page, "clusters-command");
-  await page.goto(`${new URL(server.url).origin}/clusters/staging/messages?topic=trial`);
+  await page.goto(`${new URL(server.url).origin}/clusters/staging/topics?tab=messages&topic=trial`);
   await page.locator(".record .value", { hasText: "tea" }).waitFor();
   await page.getByLabel("Cluster", { exact: true }).selectOption("production");
   await page.waitForURL(/\/clusters\/production\/topics/);

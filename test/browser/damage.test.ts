@@ -30,7 +30,7 @@ test("the console shows a bad batch and set-aside data, and names the command th
   await broker.start();
   await untilInSync(cluster, "orders");
 
-  const page = await stage.page("messages?topic=orders&partition=0&from=0");
+  const page = await stage.page("topics?tab=messages&topic=orders&partition=0&from=0");
   await page.getByText(/orders-0 cannot be read at offset 0.*holdfast recover/s).waitFor();
   await page.goto(`${stage.server.url}messages?topic=orders&partition=all`);
   await page.getByText(/orders-0 cannot be read at offset 0.*holdfast recover/s).waitFor();

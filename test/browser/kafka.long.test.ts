@@ -142,7 +142,7 @@ async function checkOperatorPages(page: Page): Promise<void> {
   await page.waitForSelector("[data-partition='0']");
   await page.getByRole("link", { name: "Messages" }).last().click();
   await page.locator(".record .value", { hasText: "Dear future me" }).first().waitFor();
-  await page.goto(new URL("/messages?topic=__consumer_offsets", page.url()).href);
+  await page.goto(new URL("/topics?tab=messages&topic=__consumer_offsets", page.url()).href);
   await page.getByText(/^(The newest 100 of about )?[1-9][0-9,]* records?\.$/).waitFor();
   await page.locator(".record[data-partition]").first().waitFor();
   await open("Groups");

@@ -68,7 +68,7 @@ test("choosing another topic on the page shows its messages", async () => {
 });
 
 test("produced records can be browsed, filtered and tailed", async () => {
-  const page = await stage.visit("messages?topic=orders&partition=0");
+  const page = await stage.visit("topics?tab=messages&topic=orders&partition=0");
   await page.getByText("Partition 0 is empty").waitFor();
   await page.getByRole("button", { name: "Produce" }).click();
   for (const value of ['{"id":1}', "second"]) {
@@ -90,7 +90,7 @@ test("produced records can be browsed, filtered and tailed", async () => {
   await page.locator(".record .value", { hasText: "while live" }).waitFor();
   await page.getByText("Live: 3 records").waitFor();
   await shoot(page, "messages");
-  await navigate(page, `messages?topic=orders&from=999`);
+  await navigate(page, `topics?tab=messages&topic=orders&from=999`);
   await page
     .locator("div.field", { hasText: "Offset" })
     .getByRole("alert")
@@ -105,7 +105,7 @@ test("produced records can be browsed, filtered and tailed", async () => {
 });
 
 test("records that match a JavaScript filter can be exported and resent", async () => {
-  const page = await stage.visit("messages?topic=orders&partition=0", { theme: "light" });
+  const page = await stage.visit("topics?tab=messages&topic=orders&partition=0", { theme: "light" });
   await page.getByLabel("Filter by").selectOption("javascript");
   const expression = page.getByLabel("Expression");
   await expression.fill("json?.id === 1");
@@ -140,7 +140,7 @@ test("records that match a JavaScript filter can be exported and resent", async 
   await page.getByRole("dialog").getByLabel("To partition").fill("2");
   await page.getByRole("button", { name: "Send it" }).click();
   await page.getByText("Acknowledged at offset 0 of orders, partition 2.").waitFor();
-  await navigate(page, `messages?topic=orders&partition=2`);
+  await navigate(page, `topics?tab=messages&topic=orders&partition=2`);
   await page.locator(".record .value", { hasText: '{"id":1}' }).waitFor();
 });
 
@@ -161,7 +161,7 @@ test("records from all partitions are merged in timestamp order", async () => {
       await sender.sendTo(partition, records);
     }
   });
-  const page = await stage.visit("messages?topic=spread", { theme: "light" });
+  const page = await stage.visit("topics?tab=messages&topic=spread", { theme: "light" });
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   const lines = page.locator(".record");
   const seen = async (from: number, step: 1 | -1) => {
@@ -193,7 +193,7 @@ test("records from all partitions are merged in timestamp order", async () => {
   await page.getByLabel(/^From/).selectOption("oldest");
   await seen(0, 1);
   const time = new Date(day + 200 * 60_000);
-  await navigate(page, `messages?topic=spread&from=time:${time.getTime()}`);
+  await navigate(page, `topics?tab=messages&topic=spread&from=time:${time.getTime()}`);
   await seen(200, 1);
   await page.getByRole("searchbox").fill("n-7");
   await page.getByRole("heading", { name: "Not among the newest 40" }).waitFor();
@@ -266,7 +266,7 @@ test("values are decoded with their schemas from the registry", async () => {
     });
     await sender.sendTo(0, [named(1, ...Buffer.from(guid.replaceAll("-", ""), "hex")), named(1, 2, 3)]);
   });
-  const page = await stage.page("messages?topic=typed", { server });
+  const page = await stage.page("topics?tab=messages&topic=typed", { server });
   await page.locator("[data-offset='0'] .value", { hasText: '{"total":150}' }).waitFor();
   await page.locator("[data-offset='0'] button").first().click();
   await page.getByText("The value: Avro, schema 1, Order.").waitFor();
@@ -303,7 +303,7 @@ test("the page handles values of several megabytes", async () => {
     await sender.open();
     await sender.sendTo(0, [{ key: null, value }]);
   });
-  const page = await stage.visit("messages?topic=big");
+  const page = await stage.visit("topics?tab=messages&topic=big");
   await page.locator("[data-offset='0'] button").first().click();
   await page.getByRole("button", { name: "Show all 20 MB" }).click();
   const text = page.getByRole("region", { name: "The value as text" });
@@ -314,7 +314,7 @@ test("the page handles values of several megabytes", async () => {
   await page.getByRole("link", { name: "Download" }).click();
   assert.equal((await stat(await (await saving).path())).size, value.length);
 
-  await navigate(page, `messages?topic=orders&partition=0&produce=yes`);
+  await navigate(page, `topics?tab=messages&topic=orders&partition=0&produce=yes`);
   const field = page.getByLabel("Value", { exact: true });
   await field.fill("x".repeat(2_000_000));
   await page.getByRole("button", { name: "Send", exact: true }).click();
@@ -379,7 +379,7 @@ test("a dead letter's link opens it with its headers first, and it is resent by 
   await makeTopic(stage.cluster, "orders.dlq:1:1");
   const headers = [{ key: encode("error"), value: encode("card declined") }];
   await sendRecords("orders.dlq", 0, [{ key: encode("ord-7"), value: encode('{"items":[1,2]}'), headers }]);
-  const page = await stage.visit("messages?topic=orders.dlq", { width: 390 });
+  const page = await stage.visit("topics?tab=messages&topic=orders.dlq", { width: 390 });
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   for (const part of [".key", "time"]) await expect(page.locator(`.record ${part}`)).toBeInViewport();
   await checkLooks(page);
@@ -403,7 +403,7 @@ test("a value is shown without altering its large numbers, key order or byte ord
   const stored = '{"userId":1712238412889623552,"10":"b","2":"a","price":1e400,"total":1.10}';
   await makeTopic(stage.cluster, "stored:1:1");
   await send("stored", 0, [{ value: stored }, { value: "\uFEFFmarked" }]);
-  const page = await stage.visit("messages?topic=stored");
+  const page = await stage.visit("topics?tab=messages&topic=stored");
   await page.locator("[data-offset='0'] button").first().click();
   const opened = page.locator(".record-open pre");
   // Unlike `toHaveText`, this compares white space too.
@@ -426,7 +426,7 @@ test("a timestamp outside the range of valid dates is shown as a number", async 
     ]),
   );
   await send("clocks", 0, [{ value: "microseconds", timestamp: 8_797_531_652_521_813 }]);
-  const page = await stage.visit("messages?topic=clocks");
+  const page = await stage.visit("topics?tab=messages&topic=clocks");
   await page.locator("[data-offset='0'] time", { hasText: "8797531652521813" }).waitFor();
   await page
     .getByRole("columnheader", { name: `Time (${Intl.DateTimeFormat().resolvedOptions().timeZone})` })
@@ -437,8 +437,8 @@ test("the live tail keeps working when partitions are added or the topic is recr
   await makeTopic(stage.cluster, "again:1:1");
   await send("again", 0, [{ value: "old 0" }, { value: "old 1" }, { value: "old 2" }]);
   const pages = [
-    await stage.visit("messages?topic=again&partition=0"),
-    await stage.page("messages?topic=again&partition=all"),
+    await stage.visit("topics?tab=messages&topic=again&partition=0"),
+    await stage.page("topics?tab=messages&topic=again&partition=all"),
   ];
   for (const page of pages) {
     await page.getByRole("button", { name: "Live tail" }).click();
@@ -461,7 +461,7 @@ test("in a topic with hundreds of partitions, a partition can be chosen by typin
   await makeTopic(stage.cluster, "wide:301:1");
   await send("wide", 300, [{ value: "in the last" }]);
   await send("wide", 30, [{ value: "in another" }]);
-  const page = await stage.visit("messages?topic=wide&partition=0");
+  const page = await stage.visit("topics?tab=messages&topic=wide&partition=0");
   await page.getByText("Partition 0 is empty").waitFor();
   await page.getByLabel("Partition, or all 301").focus();
   await page.keyboard.press("ControlOrMeta+A");
@@ -475,7 +475,7 @@ test("in a topic with hundreds of partitions, a partition can be chosen by typin
 test("a JavaScript filter works even if its worker takes longer to load than a filter may run", async () => {
   await makeTopic(stage.cluster, "filtered:1:1");
   await send("filtered", 0, [{ value: "tea" }, { value: "coffee" }]);
-  const page = await stage.page("messages?topic=filtered&partition=0");
+  const page = await stage.page("topics?tab=messages&topic=filtered&partition=0");
   await page.clock.install();
   await page.route("**/filter-worker*", async (route) => {
     await page.clock.fastForward(10_000);

@@ -114,13 +114,7 @@ test("the server of a read-only console rejects every command", async () => {
     readOnly: true,
   });
   try {
-    const topics = [
-      "/api/topics",
-      "/api/topics/x/delete",
-      "/api/messages/send",
-      "/api/messages/resend",
-      "/api/messages/again",
-    ];
+    const topics = ["/api/topics", "/api/topics/x/delete", "/api/messages/send", "/api/messages/resend"];
     for (const path of ["/api/fault", ...topics, "/api/groups/g/reset", "/api/run"]) {
       assert.equal((await send(readOnly.url, path, JSON_TYPE, "{}")).status, 403, path);
     }

@@ -258,7 +258,7 @@ test("Schemas: a subject cannot be deleted while another subject references it",
 });
 
 test("Messages: a value can be sent with a schema using only the keyboard", async () => {
-  await open("messages?topic=orders&partition=0&produce=yes");
+  await open("topics?tab=messages&topic=orders&partition=0&produce=yes");
   const value = page.getByLabel("Value", { exact: true });
   await page.getByRole("option", { name: "orders-value" }).last().waitFor({ state: "attached" });
   await page.getByLabel("Value as").focus();

@@ -324,17 +324,6 @@ test("a newcomer's path leads from the opening through the story and its quiz to
   await untilInSync(stage.cluster, "breakdown");
 });
 
-test("the address of a chapter that was once a way to learn still opens it", async () => {
-  for (const [way, title] of [
-    ["learn", "Guess what happens"],
-    ["repair", "A failing disk"],
-    ["cluster", "A whole cluster, alive"],
-  ]) {
-    await open(`learn?way=${way}`);
-    await expect(page.locator(".chapter-header b")).toHaveText(title);
-  }
-});
-
 test("a slow-motion animation can be skipped", async () => {
   await open();
   await page.emulateMedia({ reducedMotion: "no-preference" });

@@ -54,20 +54,18 @@ test("a consumer group resumes from its committed offsets, including those set b
   assert.equal(await cli.out(...read, "--max-messages", "2"), "a\nb\n");
   assert.equal(await cli.out(...read), "c\n");
   assert.equal(await cli.out(...read), "");
-  const [[described]] = (await json("group", "describe", "turns")) as [
-    { state: string; positions: { lag: number }[] },
-  ][];
+  const [[described]] = (await json("group", "describe", "turns")) as [{ state: string; offsets: { lag: number }[] }][];
   assert.equal(described.state, "Empty");
   assert.deepEqual(
-    described.positions.map(({ lag }) => lag),
+    described.offsets.map(({ lag }) => lag),
     [0, 0, 0],
   );
 
   const reset = async (...args: string[]): Promise<Position> => {
-    const [{ positions }] = (await json("group", "reset", "turns", "--topic", "orders:0", ...args)) as {
-      positions: Position[];
+    const [{ offsets }] = (await json("group", "reset", "turns", "--topic", "orders:0", ...args)) as {
+      offsets: Position[];
     }[];
-    return positions[0];
+    return offsets[0];
   };
   assert.equal((await reset("--shift-by", "-2", "--dry-run")).after, 1);
   assert.equal(await cli.out(...read), "", "a dry run changes nothing");
@@ -231,7 +229,7 @@ test("a traced record's journey includes the leader, every follower and the cons
 }, async () => {
   await cli.out("topic", "create", "journey:2:3");
   const [sent] = (await json("trace", "journey:1", "--send", "on its way")) as (Trace & Sent)[];
-  assert.deepEqual([sent.partition, sent.offset, sent.record.value, sent.unheard], [1, 0, "on its way", []]);
+  assert.deepEqual([sent.partition, sent.offset, sent.record.value, sent.unreachableBrokers], [1, 0, "on its way", []]);
   const { leader } = sent;
   const followers = [1, 2, 3].filter((each) => each !== leader);
   const at = new Map(sent.journey.map(({ key, broker, ns }) => [key, { broker, ns }]));
@@ -270,7 +268,7 @@ interface Sent {
   readonly leader: number;
   readonly record: { readonly value: string };
   readonly journey: readonly { readonly key: string; readonly broker: number; readonly ns: number }[];
-  readonly unheard: readonly number[];
+  readonly unreachableBrokers: readonly number[];
 }
 
 test("`events` prints the events of all brokers that match the filters", {

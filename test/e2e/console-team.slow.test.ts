@@ -42,12 +42,10 @@ const BODY = {
   },
   ...{ broker: 1, path: "/vault-0", partitions: [0], cursors: [{ partition: 0, first: 0, low: 0, next: 0, end: 1 }] },
 };
-const RESEND = { from: { topic: "vault", partition: 0, offset: 0 }, to: { topic: "vault" } };
 const BODIES: Readonly<Record<string, object>> = {
   "/api/topics": { name: "mine", partitions: 1, replicas: 1 },
   "/api/quotas": { clients: [{ type: "user", name: "ann" }], name: "producer_byte_rate", value: 1 },
-  "/api/messages/resend": RESEND,
-  "/api/messages/again": RESEND,
+  "/api/messages/resend": { from: { topic: "vault", partition: 0, offset: 0 }, to: { topic: "vault" } },
   "/api/dead-letters/resend": { topic: "vault", dryRun: false },
 };
 /** The routes that answer a user without rights, with lists that lack what is forbidden. Any other must deny. */

@@ -52,17 +52,7 @@ function namesOf(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, namesOf(each)]));
 }
 
-/**
- * Maps the former name of each renamed field to its current name. The output contains both names.
- */
-const CURRENT_NAMES = new Map(
-  [...read("docs/json.md").matchAll(/^\| `(\w+)` \| `(\w+)` \|$/gm)].map(([, now, former]) => [former, now]),
-);
-
-/**
- * Asserts that two values have the same fields, apart from former names. Null and empty arrays
- * match any value.
- */
+/** Asserts that two values have the same fields. Null and empty arrays match any value. */
 function assertSameShape(actual: unknown, documented: unknown, path: string): void {
   if (actual === null || documented === null) return;
   if (Array.isArray(documented)) {
@@ -74,12 +64,7 @@ function assertSameShape(actual: unknown, documented: unknown, path: string): vo
     assert.equal(typeof actual, typeof documented, path);
     return;
   }
-  const fields = { ...(actual as Record<string, unknown>) };
-  for (const [former, current] of CURRENT_NAMES) {
-    if (!(current in documented)) continue;
-    assert.deepEqual(fields[former], fields[current], `${former}, the former name of ${path}.${current}`);
-    delete fields[former];
-  }
+  const fields = actual as Record<string, unknown>;
   assert.deepEqual(Object.keys(fields).sort(), Object.keys(documented).sort(), `fields of ${path}`);
   for (const [name, each] of Object.entries(documented)) assertSameShape(fields[name], each, `${path}.${name}`);
 }

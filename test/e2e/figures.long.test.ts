@@ -48,7 +48,7 @@ async function transact(topic: string, partition: number, values: readonly strin
 }
 
 interface DescribedGroup {
-  readonly positions: readonly {
+  readonly offsets: readonly {
     readonly committed: number | null;
     readonly end: number;
     readonly lag: number | null;
@@ -83,9 +83,9 @@ test("a group that has read everything has no lag, even if the partition ends wi
   for (const isolation of ["read_uncommitted", "read_committed"]) {
     const read = ["consume", "stock", "--group", isolation, "--from-beginning", "--isolation", isolation];
     assert.equal(await cli.out(...read, "--max-messages", "1"), "a\n");
-    assert.equal((await describe(isolation)).positions[0].committed, 2, "after the marker of the record that it read");
+    assert.equal((await describe(isolation)).offsets[0].committed, 2, "after the marker of the record that it read");
     assert.equal(await cli.out(...read), "b\n");
-    const [{ committed, end, lag }] = (await describe(isolation)).positions;
+    const [{ committed, end, lag }] = (await describe(isolation)).offsets;
     assert.deepEqual([committed, end, lag], [4, 4, 0]);
   }
 });
@@ -133,8 +133,8 @@ test("members of a group keep reading after their coordinator is killed, even if
   await cli.out("fault", "kill", String(id));
   const second = cli.start(member);
   await until("both members have a partition", WAIT_MS, async () => {
-    const { positions } = await describe("movers");
-    return new Set(positions.flatMap(({ memberIds }) => memberIds)).size === 2;
+    const { offsets } = await describe("movers");
+    return new Set(offsets.flatMap(({ memberIds }) => memberIds)).size === 2;
   });
   await cli.out("produce", "moved", "--partition", "0", "after");
   await cli.out("produce", "moved", "--partition", "1", "after");
@@ -170,7 +170,7 @@ test("`group describe` names the client that reads a partition, even if the clie
   const reading = reader.read(() => true);
   try {
     await until("the partition has a reader", WAIT_MS, async () => {
-      return (await describe("planners")).positions.some(({ memberIds }) => memberIds.length === 1);
+      return (await describe("planners")).offsets.some(({ memberIds }) => memberIds.length === 1);
     });
     assert.match(await cli.out("group", "describe", "planners"), /^plans +0 .* planner,eu,1 \S*127\.0\.0\.1$/m);
   } finally {

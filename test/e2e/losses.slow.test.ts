@@ -75,7 +75,7 @@ interface Health {
   readonly health: string;
   readonly healthy: boolean;
   readonly lost: readonly string[];
-  readonly absent: readonly unknown[];
+  readonly missingBrokers: readonly unknown[];
 }
 
 test("after the disk with the only replica is wiped, the cluster is unhealthy until the topic is deleted", async () => {
@@ -88,7 +88,7 @@ test("after the disk with the only replica is wiped, the cluster is unhealthy un
   }[];
   await cli.out("fault", "wipe", String(partitions[0].leader));
   await cli.out("fault", "restart", String(partitions[0].leader));
-  await until("the broker is back", 60_000, async () => (await health()).absent.length === 0);
+  await until("the broker is back", 60_000, async () => (await health()).missingBrokers.length === 0);
   // The broker's empty replicas can become leaders only in an unclean election, after the broker
   // has reported their directories.
   for (const topic of ["alone", "unused"])

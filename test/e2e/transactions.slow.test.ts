@@ -42,7 +42,7 @@ async function json<T>(...args: string[]): Promise<T> {
 interface Listed {
   readonly transactions: { transactionalId: string; state: string }[];
   readonly hanging: { topic: string; partition: number; startOffset: number; producerId: number }[];
-  readonly untold: string[];
+  readonly unreportedPartitions: string[];
 }
 
 interface Described {
@@ -78,7 +78,7 @@ test("a regular transaction can be listed and described, whether open or ended, 
     listed.transactions.map(({ transactionalId, state }) => [transactionalId, state]),
     [["billing", "Ongoing"]],
   );
-  assert.deepEqual([listed.hanging, listed.untold], [[], []]);
+  assert.deepEqual([listed.hanging, listed.unreportedPartitions], [[], []]);
   const [open] = await json<Described[]>("transaction", "describe", "billing");
   assert.deepEqual(open.partitions, [{ topic: "orders", partition: 0, startOffset: 0 }]);
   assert.match(await out("transaction", "describe", "billing"), /^billing: Ongoing, coordinator \d/);

@@ -48,15 +48,15 @@ test("every group that `group list` shows can be described, whichever group prot
       group: string;
       state: string;
       rebalance: RebalanceReport;
-      positions: { committed: number | null; end: number }[];
+      offsets: { committed: number | null; end: number }[];
     }[];
     assert.deepEqual(
       described.map(({ group, state }) => [group, state]),
       listed.map(({ group, state }) => [group, state]),
     );
-    for (const { positions } of described.slice(0, 2))
+    for (const { offsets } of described.slice(0, 2))
       assert.deepEqual(
-        positions.map(({ committed, end }) => [committed, end]),
+        offsets.map(({ committed, end }) => [committed, end]),
         [
           [1, 1],
           [1, 1],

@@ -37,8 +37,6 @@ Runs integration tests of Apache Kafka against Holdfast, for example CordonedLog
 
 const OPTIONS = {
   all: { type: "boolean" },
-  /** An earlier name of `--all`. */
-  triaged: { type: "boolean" },
   shard: { type: "string", default: "1/1" },
   sample: { type: "string" },
   release: { type: "string", default: RELEASES[0].version },
@@ -51,8 +49,7 @@ const OPTIONS = {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const isAll = values.all || values.triaged;
-  const choices = [positionals.length > 0, isAll, values.sample !== undefined].filter(Boolean);
+  const choices = [positionals.length > 0, values.all, values.sample !== undefined].filter(Boolean);
   if (values.help || choices.length !== 1) {
     console.log(USAGE);
     return values.help ? 0 : 2;
@@ -65,7 +62,7 @@ async function main(): Promise<number> {
   const reasons = parseReasons(read("reasons.txt"));
   const jars = await testJars(release);
   const classes = clusterClasses(release, jars);
-  let words = isAll ? classes : positionals;
+  let words = values.all ? classes : positionals;
   if (values.sample !== undefined) words = sampleOf(parseTests(read("sample.txt")), values.sample, SAMPLE_SIZE);
   const selections = shardOf(words, values.shard).map((word) => resolveSelection(word, classes));
   if (values.list) {

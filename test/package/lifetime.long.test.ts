@@ -104,10 +104,10 @@ for (const how of sample([
   "holdfast up",
   "sh -c 'npx holdfast up --any-port --json --exit-with-parent; true'",
 ])) {
-  test(`with --exit-with-parent or its former name, \`${how}\` exits when the program that started it is killed`, {
+  test(`with --exit-with-parent, \`${how}\` exits when the program that started it is killed`, {
     skip: skipWithoutProc,
   }, async () => {
-    const options = how.startsWith("sh") ? "" : " --any-port --json --end-with-parent";
+    const options = how.startsWith("sh") ? "" : " --any-port --json --exit-with-parent";
     for (const isReady of [false, true]) {
       const program = project.start(`node starter.js ${how}${options}`);
       if (isReady) await program.line();

@@ -2,7 +2,6 @@ import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { onGroup, onTopic } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
-import { withFormerNames } from "../../admin/former-names.js";
 import type { Reset, ResetTarget } from "../../admin/groups/groups.js";
 import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.js";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
@@ -138,7 +137,7 @@ async function describe(names: readonly string[], options: CommonOptions): Promi
     const groups = [];
     for (const name of names)
       groups.push({ ...(await describeGroup(admin, name)), rebalance: await findRebalance(admin, name, ports) });
-    if (options.json) printJson(groups.map((each) => withFormerNames(each, { positions: "offsets" })));
+    if (options.json) printJson(groups);
     else for (const each of groups) print(`${groupText(each, each.rebalance)}\n`);
   });
 }
@@ -180,8 +179,7 @@ async function resetOffsets(name: string, options: ResetOptions, target: Target,
         throw new Failure(`Group ${name} already has committed offsets.`, "Use `holdfast group reset` to change them.");
       if (options.dryRun !== true) await commitOffsets(admin, name, resets);
       if (options.json) {
-        const report = { group: name, dryRun: options.dryRun === true, offsets: resets };
-        printJson(withFormerNames(report, { positions: "offsets" }));
+        printJson({ group: name, dryRun: options.dryRun === true, offsets: resets });
       } else {
         const rows = resets.map((each) => [each.topic, each.partition, String(each.before ?? "-"), each.after]);
         print(table(["topic", "partition", "before", "after"], rows));

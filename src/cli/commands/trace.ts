@@ -1,7 +1,6 @@
 import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
 import type { RecordPorts } from "../../admin/client/client-runtime.js";
-import { withFormerNames } from "../../admin/former-names.js";
 import type { PartitionTrace } from "../../admin/records/trace.js";
 import { formatTimestampIso } from "../../console/moment.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
@@ -120,8 +119,7 @@ async function runSend(
         const [lowNs, highNs] = [Math.floor(low), Number.isFinite(high) ? Math.ceil(high) : null];
         return { key, label, broker, ns: low === high ? Math.round(low) : null, lowNs, highNs };
       });
-      const report = { ...toJson(trace), journey: stops, unreachableBrokers };
-      output.printJson(withFormerNames(report, { unheard: "unreachableBrokers" }));
+      output.printJson({ ...toJson(trace), journey: stops, unreachableBrokers });
     } else output.print(`${formatWaterfall(sent).join("\n")}\n\n${await formatTrace(trace)}`);
     if (!trace.ok) process.exitCode = ExitCode.failure;
   } finally {
@@ -142,9 +140,7 @@ function parseLocation(text: string): { topic: string; partition: number | null;
   return { topic: match[1], partition: toNumber(match[2]), offset: toNumber(match[3]) };
 }
 
-function toJson({ record, ...others }: PartitionTrace): object {
-  const replicas = others.replicas.map((each) => withFormerNames(each, { crcHolds: "crcValid" }));
-  const rest = { ...others, replicas };
+function toJson({ record, ...rest }: PartitionTrace): object {
   if (record === null) return { ...rest, record };
   const headers = record.headers.map(({ key, value }) => ({ key: textOrBase64(key), value: textOrBase64(value) }));
   const { timestamp } = record;

@@ -1,5 +1,4 @@
 import { Command } from "commander";
-import { withFormerNames } from "../../admin/former-names.js";
 import type { OpenTransaction } from "../../admin/transactions.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 import { formatTime } from "../instant.js";
@@ -45,10 +44,7 @@ async function list(options: CommonOptions): Promise<void> {
       await loadModules();
     const transactions = await listTransactions(admin);
     const { hanging, unreportedPartitions } = await findHangingTransactions(admin);
-    if (options.json) {
-      const report = { transactions, hanging, unreportedPartitions };
-      return printJson(withFormerNames(report, { untold: "unreportedPartitions" }));
-    }
+    if (options.json) return printJson({ transactions, hanging, unreportedPartitions });
     if (transactions.length > 0) {
       const rows = transactions.map((each) => [each.transactionalId, each.state, each.producerId, each.coordinator]);
       print(table(["transactional id", "state", "producer", "coordinator"], rows));

@@ -41,8 +41,6 @@ export interface UpOptions {
   readonly json?: boolean;
   readonly portsFile?: string;
   readonly exitWithParent?: boolean;
-  /** Former name of `exitWithParent`. */
-  readonly endWithParent?: boolean;
   readonly engine: "holdfast" | "kafka";
   readonly restart?: boolean;
   readonly inProcess?: boolean;
@@ -58,7 +56,6 @@ export function define(): Command {
         .argParser(wholeNumber("--console-port", 1, 65_535, "HOLDFAST_CONSOLE_PORT")),
     )
     .option("--no-console", "do not start a console")
-    .addOption(new Option("--end-with-parent").hideHelp())
     .option(
       "--in-process",
       "run the brokers within this process, with their data in memory, for `holdfast time advance` and `snapshot restore`",

@@ -26,7 +26,7 @@ export async function runUp(options: UpOptions, isExplicit: IsExplicit): Promise
   await checkOutputs(options);
   const shape = await clusterOptionsFrom(options, options.console ? options.consolePort : null, isExplicit);
   const stop = new StopSignals();
-  if (options.exitWithParent || options.endWithParent) stop.starter.watchParent();
+  if (options.exitWithParent) stop.starter.watchParent();
   try {
     await retryOnOtherPorts(shape, (ignoresSavedPorts) =>
       runCluster({ ...shape, ignoresSavedPorts }, options, stop, startMs),

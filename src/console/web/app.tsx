@@ -5,7 +5,6 @@ import {
   lazyRouteComponent,
   type RouterHistory,
   RouterProvider,
-  redirect,
   useSearch,
 } from "@tanstack/react-router";
 import { type ComponentType, lazy, type ReactNode, Suspense, useState } from "react";
@@ -101,15 +100,6 @@ const routes = root.addChildren([
   createRoute({ ...coursePage, path: "/learn", component: pollingPage(() => import("../../learn/web/lessons/page")) }),
   createRoute({ ...page, path: "/overview", component: pollingPage(() => import("./pages/overview")) }),
   createRoute({ ...page, path: "/topics", component: pollingPage(() => import("./pages/topics")) }),
-  createRoute({
-    ...page,
-    path: "/messages",
-    // A topic's messages are a tab of its page.
-    beforeLoad: ({ search }): void => {
-      const tab = search.topic === undefined ? undefined : "messages";
-      throw redirect({ to: "/topics", search: { ...search, tab }, replace: true });
-    },
-  }),
   createRoute({ ...page, path: "/groups", component: pollingPage(() => import("./pages/groups")) }),
   createRoute({
     ...page,

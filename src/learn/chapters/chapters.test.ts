@@ -58,13 +58,6 @@ test("the path has every chapter once, and skips a chapter that simulated broker
   assert.equal(nextOnPath("wiped", true)?.id, "mistake");
 });
 
-test("a link to a merged chapter opens the chapter that shows its idea", () => {
-  assert.deepEqual(
-    ["force", "leaderless", "apart"].map((id) => findChapter(id)?.id),
-    ["late", "late", "half"],
-  );
-});
-
 function event(kind: ConsoleEvent["kind"], more: Partial<ConsoleEvent>): ConsoleEvent {
   return { seq: 1, tNs: 0, broker: 1, ...more, kind };
 }

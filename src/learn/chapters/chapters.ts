@@ -16,18 +16,11 @@ export const CHAPTERS: readonly Chapter[] = [
 /** All chapters, including those that are reachable only from other chapters or lessons. */
 export const EVERY_CHAPTER: readonly Chapter[] = [...CHAPTERS, line, forgetful, hasty];
 
-/** Ids of former chapters, each with the chapter that now shows its idea. */
-const MERGED: ReadonlyMap<string, Chapter> = new Map([
-  ["force", late],
-  ["leaderless", late],
-  ["apart", half],
-]);
-
 /** Returns whether a chapter can be played, on brokers that are simulated or not. */
 export function isPlayable({ needsStore }: Pick<Chapter, "needsStore">, isSimulated: boolean): boolean {
   return needsStore !== true || !isSimulated;
 }
 
 export function findChapter(id: string): Chapter | null {
-  return EVERY_CHAPTER.find((chapter) => chapter.id === id) ?? MERGED.get(id) ?? null;
+  return EVERY_CHAPTER.find((chapter) => chapter.id === id) ?? null;
 }

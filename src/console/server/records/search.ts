@@ -17,12 +17,11 @@ export async function searchMessages(
   body: unknown,
   displayOptions: DisplayOptions,
 ): Promise<StepResult<Message>> {
-  const { topic, filter, script, ...step } = parseRequest(Object(body));
+  const { topic, filter, ...step } = parseRequest(Object(body));
   const { ports, registry, readers = {} } = displayOptions;
   const parts = (["key", "value"] as const).filter((part) => readers[part] === undefined);
   const decoder = registry && new RecordDecoder(registry, { parts });
-  const where = (filter.where ?? []).concat(script ?? []);
-  const { matches, undecided } = new Matcher({ ...filter, where }, (record: ReadRecord) =>
+  const { matches, undecided } = new Matcher(filter, (record: ReadRecord) =>
     readParts(readers, record, decoder?.decodeForFilter(record)),
   );
   const source = new ReplicaReads(admin, topic, { partitions: step.cursors.map(({ partition }) => partition) });
@@ -36,9 +35,8 @@ export async function searchMessages(
 }
 
 function parseRequest(body: Partial<SearchRequest>): SearchRequest {
-  const { topic, topicId, filter, script, cursors, isNewestFirst, limit = MAX_MATCHES } = body;
+  const { topic, topicId, filter, cursors, isNewestFirst, limit = MAX_MATCHES } = body;
   if (typeof topic !== "string" || topic === "") throw new FieldFailure("topic", "Choose a topic.");
-  if (script !== undefined && typeof script !== "string") throw new FieldFailure("script", "script must be a string.");
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_MATCHES)
     throw new FieldFailure("limit", `limit is ${JSON.stringify(limit)}, but must be from 1 to ${MAX_MATCHES}.`);
   if (!Array.isArray(cursors) || cursors.length > MAX_STEP_PARTITIONS || !cursors.every(isCursor))
@@ -46,7 +44,7 @@ function parseRequest(body: Partial<SearchRequest>): SearchRequest {
       "cursors",
       `cursors must list up to ${MAX_STEP_PARTITIONS} partitions, each with the offsets first ≤ low ≤ next ≤ end.`,
     );
-  return { topic, topicId, filter: parseFilter(filter), script, cursors, isNewestFirst: isNewestFirst === true, limit };
+  return { topic, topicId, filter: parseFilter(filter), cursors, isNewestFirst: isNewestFirst === true, limit };
 }
 
 function isCursor(json: unknown): boolean {

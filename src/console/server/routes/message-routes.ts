@@ -136,8 +136,7 @@ export function addMessageRoutes(
     audit(`sent ${what} to ${topic}-${sent.partition}@${sent.offset}`);
     return context.json(sent);
   });
-  // The second path is the former name of this route.
-  app.on("POST", ["/api/messages/resend", "/api/messages/again"], async (context) => {
+  app.post("/api/messages/resend", async (context) => {
     const { from, to } = await context.req.json<{
       from: { topic: string; partition: number; offset: number };
       to: { topic: string; partition?: number | null };

@@ -144,8 +144,13 @@ const COLUMNS: readonly Column<TransactionLocation>[] = [
     title: "Partition",
     cell: ({ topic, partition, startOffset }) => (
       <Link
-        to="/messages"
-        search={{ topic, partition: String(partition), ...(startOffset === null ? {} : { from: String(startOffset) }) }}
+        to="/topics"
+        search={{
+          topic,
+          tab: "messages",
+          partition: String(partition),
+          ...(startOffset === null ? {} : { from: String(startOffset) }),
+        }}
       >
         {topic}-{partition}
       </Link>

@@ -18,12 +18,9 @@ const TARGETS: Readonly<Record<(typeof WAYS)[number]["id"], WayTarget>> = {
   guesses: lazyRouteComponent(() => import("./guesses/guesses"), "Page"),
 };
 
-/** Chapters that also have an address with `?way=`. */
-const ALIASES = { cluster: { chapter: "cluster" }, learn: { chapter: "learn" }, repair: { chapter: "sixty" } };
-
 /** Returns what `?way=id` opens, or null if the id is unknown. */
 export function findWayTarget(id: string): WayTarget | null {
-  return Object.entries({ ...TARGETS, ...ALIASES }).find(([name]) => name === id)?.[1] ?? null;
+  return Object.entries(TARGETS).find(([name]) => name === id)?.[1] ?? null;
 }
 
 /**
