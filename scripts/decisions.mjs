@@ -42,9 +42,8 @@ function indexOf(names) {
 /** Returns the current texts by their paths. */
 export async function decisionDocuments() {
   const { EXTENSIONS } = await import("../dist/test/conformance/own-fields.js");
-  // A decision that was merged into another keeps its number and its address, but is not listed.
   const names = readdirSync(folder)
-    .filter((name) => /^\d{4}-/.test(name) && !/^# .*\n\nMoved to /.test(read(name)))
+    .filter((name) => /^\d{4}-/.test(name))
     .sort();
   const rows = EXTENSIONS.map(({ message, fields, purpose, decision }) => {
     const own = new Set(fields.map((field) => `\`${field.split(".")[1]}\``));

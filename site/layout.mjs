@@ -1,6 +1,7 @@
-import { addressOf, hasMoved, NAVIGATION, REPOSITORY, read, urlFrom } from "./pages.mjs";
+import { addressOf, NAVIGATION, REPOSITORY, read, urlFrom } from "./pages.mjs";
 
 const POLICY = "default-src 'self'; base-uri 'none'; form-action 'none'";
+const SCRIPTS = ["search.js", "copy.js", "navigation.js"];
 const OUTLINE =
   '<nav id="outline" aria-label="On this page"><details><summary>On this page</summary><div></div></details></nav>';
 
@@ -43,7 +44,6 @@ export function layout(source, content) {
   const url = (address) => urlFrom(source, address);
   const title = /^# (.*)/m.exec(read(source))[1].replaceAll("`", "");
   const isFront = addressOf(source) === "index.html";
-  const scripts = hasMoved(source) ? ["redirect.js"] : ["search.js", "copy.js", "navigation.js"];
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -54,7 +54,7 @@ export function layout(source, content) {
 <link rel="icon" href="${url("icon.svg")}" type="image/svg+xml">
 <link rel="stylesheet" href="${url("docs.css")}">
 <script defer src="${url("libraries/tocbot.js")}"></script>
-${scripts.map((name) => `<script type="module" src="${url(name)}"></script>`).join("\n")}
+${SCRIPTS.map((name) => `<script type="module" src="${url(name)}"></script>`).join("\n")}
 </head>
 <body>
 <header class="top">

@@ -20,8 +20,6 @@ export function read(path) {
   return REPOSITORY === null ? text : text.replaceAll("<this repository>", REPOSITORY);
 }
 
-export const hasMoved = (path) => /^# .*\n\nMoved to /.test(read(path));
-
 /** Returns the path on the site of a document, or of another file of the repository. */
 export function addressOf(path) {
   if (!DOCUMENTS.includes(path)) return `files/${path}`;

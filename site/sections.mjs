@@ -1,5 +1,5 @@
 // Divides the pages into the sections that the search finds.
-import { addressOf, hasMoved } from "./pages.mjs";
+import { addressOf } from "./pages.mjs";
 import { textOf } from "./tables.mjs";
 
 /** How much a match counts, by the first pattern that fits its page. */
@@ -20,7 +20,6 @@ const linkTexts = new Map();
 /** A markdown-it plugin that collects a page's sections. It needs the headings' ids and the links' addresses. */
 export function collectSections(markdown) {
   markdown.core.ruler.push("sections", ({ tokens, env }) => {
-    if (hasMoved(env.source)) return;
     const path = addressOf(env.source);
     const [, weight] = WEIGHTS.find(([pattern]) => pattern.test(path));
     const page = textOf(tokens[tokens.findIndex(({ tag }) => tag === "h1") + 1]);

@@ -1,6 +1,4 @@
-// Follows a section that has moved, shows this page in the sidebar, and draws the page's outline.
-const target = document.getElementById(location.hash.slice(1));
-if (target?.matches("a:empty")) location.replace(target.nextElementSibling.href);
+// Shows this page in the sidebar, and draws the page's outline.
 
 // scrollIntoView would also move the place at which the Tab key starts.
 const sidebar = document.querySelector("#contents");

@@ -211,16 +211,6 @@ test("the manual's links to the course play it on the site", async () => {
   await page.context().close();
 });
 
-test("a link to a moved page or section leads to the same section of its successor", async () => {
-  const page = await openPage();
-  await page.goto(`${site}docs/guide/image.html#testcontainers`, { waitUntil: "commit" });
-  await page.locator("#testcontainers:target").waitFor();
-  assert.equal(page.url(), `${site}docs/guide/containers.html#testcontainers`);
-  await page.goto(`${site}docs/guide/three-machines.html#diskslow`, { waitUntil: "commit" });
-  await page.locator("h2#diskslow:target").waitFor();
-  await page.context().close();
-});
-
 test("the search answers nine in ten of the collected questions in its first three results", async () => {
   const { createSearch } = await import(pathToFileURL(join(folder, "docs", "ranking.js")).href);
   const search: (query: string, limit: number) => { address: string }[] = await createSearch(

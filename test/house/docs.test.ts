@@ -109,9 +109,7 @@ test("docs/contents.md, which is the site's navigation, has every page", () => {
   const table = read("docs/contents.md").match(/^\|.*/gm)?.join("\n") ?? "";
   const pages = documents.filter((path) => !path.startsWith("docs/decisions/"));
   assert.deepEqual(
-    pages.filter(
-      (path) => !table.includes(`](${posix.relative("docs", path)})`) && !/^# .*\n\nMoved to /.test(read(path)),
-    ),
+    pages.filter((path) => !table.includes(`](${posix.relative("docs", path)})`)),
     [],
   );
 });
