@@ -162,7 +162,6 @@ const SHARED_WITH_ADMIN = [
   "shares/state-batches",
   "shares/state-operations",
   "storage/compaction/tombstone-rules",
-  "storage/retained/copy-folders",
   "storage/retained/retained-copy",
   "tiers/saved/format",
   "tiers/saved/portable-metadata",
