@@ -4,7 +4,7 @@
 const problem = require("../cjs/installation.cjs").problem();
 if (problem === null) {
   if (["serve", "backup"].includes(process.argv[2])) require("../cjs/thread-pool.cjs").sizeThreadPool(process.argv.slice(3), process.env);
-  // Node 22 and newer have this cache. Its default place, the temporary directory, is open to other users.
+  // Deno lacks this cache. Its default place, the temporary directory, is open to other users.
   require("node:module").enableCompileCache?.(require("node:path").join(__dirname, "..", "dist", "compile-cache"));
   void import("../dist/lib/cli.js");
 } else {

@@ -7,11 +7,14 @@ const { dirname, join } = require("node:path");
 
 const root = dirname(__dirname);
 
+/** Returns the message for a version of Node that is too old, or null. Bun and Deno report the Node that they imitate. */
+exports.nodeProblem = (version = process.versions.node) =>
+  Number.parseInt(version, 10) < 26 ? `Holdfast requires Node.js 26 or newer; this is ${version}.` : null;
+
 /** Returns a message with the problem and its remedy, or null if this installation can run. */
-exports.problem = () => {
-  const { node } = process.versions;
-  const [major, minor] = node.split(".").map(Number);
-  if (major < 20 || (major === 20 && minor < 19)) return `Holdfast requires Node.js 20.19 or newer; this is ${node}.`;
+exports.problem = () => exports.nodeProblem() ?? buildProblem();
+
+function buildProblem() {
   const library = join(root, "dist", "lib");
   const isClone = existsSync(join(root, "src"));
   const missing = ["cli.js", "index.js"].map((name) => join(library, name)).find((path) => !existsSync(path));
@@ -25,7 +28,7 @@ exports.problem = () => {
   const absent = missing ?? (isClone ? missingDependency() : null);
   if (absent === null) return null;
   return `Holdfast is not completely installed: ${absent} is missing.\nRun \`npm start\` in ${root}, which installs and builds what is missing.`;
-};
+}
 
 /**
  * Throws if this installation cannot run. The error has no stack trace, because a trace would not

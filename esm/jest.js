@@ -1,4 +1,7 @@
 // For `import`. It takes turns with index.js.
+import { createRequire } from "node:module";
+
+createRequire(import.meta.url)("../cjs/installation.cjs").check();
 const last = Symbol.for("holdfast.import");
 globalThis[last] = Promise.allSettled([globalThis[last]]).then(() => import("../dist/lib/jest.js"));
 const library = await globalThis[last];

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { completeNotices } from "./notices.mjs";
 
-const LIBRARIES = ["aws-credentials", "openid", "proxy-agents"];
+const LIBRARIES = ["aws-credentials", "openid"];
 
 /** Writes dist/libraries, unless it is current. It changes only with the packages, so most builds skip it. */
 export async function bundleLibraries(root) {
@@ -30,15 +30,13 @@ export async function bundleLibraries(root) {
       build: {
         ssr: true,
         license: { fileName: `${name}-licenses.md` },
-        target: "node20.19",
+        target: "node26",
         outDir: folder,
         emptyOutDir: false,
         minify: false,
         rolldownOptions: {
           checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
           input: { [name]: sourceOf(name) },
-          // The proxy agents load this package only for a login that Holdfast does not offer.
-          external: ["kerberos"],
           output: { format: "cjs", codeSplitting: false, entryFileNames: "[name].cjs", minify: true },
         },
       },

@@ -40,7 +40,7 @@ export async function bundleProgram(root) {
   process.stderr.write("Bundling the broker …\n");
   const modules = [];
   const write = async (input, options) => modules.push(...(await writeBundle(root, "program", input, options)));
-  // The entry point only loads the program. The program is a CommonJS file, because Node 20
+  // The entry point only loads the program. The program is a CommonJS file, because Node
   // can cache the compiled code of scripts but not of modules. The entry point is CommonJS too, so
   // that a broker does not start Node's ES module loader.
   const entry = { main: compiled("runtime/process/main") };
@@ -94,7 +94,7 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
     build: {
       ssr: true,
       license: folder === "lib" && { fileName: "licenses.md" },
-      target: "node20.19",
+      target: "node26",
       outDir: join(root, "dist", folder),
       emptyOutDir: replaces,
       minify: false,

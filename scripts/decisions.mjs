@@ -24,7 +24,7 @@ const SUBJECTS = {
   "Operations and health": [42, 57, 58, 90, 102, 103],
   "Clusters for tests": [3, 4, 5, 39, 43, 69, 104, 105, 111],
   "Commands, console and course": [12, 18, 22, 29],
-  "Build and release": [7, 8, 44, 108],
+  "Build and release": [7, 44, 108],
 };
 
 /** Returns the sections of the index. Throws if a decision has no subject. */

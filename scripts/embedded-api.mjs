@@ -31,8 +31,8 @@ await cluster.stop();
 
 Timeouts exclude the time during which your process is blocked, suspended or waiting for a core.
 
-\`import\` and \`require\` both work; on Node 22, \`require\` needs 22.12 or newer. All functions throw a [\`HoldfastError\`](#errors). Clusters, namespaces and faults have \`Symbol.asyncDispose\`, so
-\`await using cluster = await Holdfast.start()\` stops the cluster at the end of the block (Node 24, or TypeScript).
+\`import\` and \`require\` both work. All functions throw a [\`HoldfastError\`](#errors). Clusters, namespaces and faults have \`Symbol.asyncDispose\`, so
+\`await using cluster = await Holdfast.start()\` stops the cluster at the end of the block.
 `;
 
 const SHARED =

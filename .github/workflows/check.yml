@@ -15,7 +15,7 @@ jobs:
     container:
       # The scripts install Debian's packages. Some tests mount file systems, leave the network or run
       # podman, and others wait for orphaned processes to disappear.
-      image: node:20-trixie
+      image: node:26-trixie
       options: --privileged --init
     steps:
       - uses: actions/checkout@v7

@@ -18,20 +18,11 @@ jobs:
       command: .ci/run ${{ matrix.stage }}
 
   test:
-    name: ${{ matrix.os }}, Node ${{ matrix.node }}
+    name: ${{ matrix.os }}
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { os: macos-latest, node: "20.19" }
-          - { os: macos-latest, node: "26" }
-          # Before 24.16, Node sometimes crashes on Windows (exit code 3221226505) when it connects.
-          - { os: windows-latest, node: "20.19" }
-          - { os: windows-latest, node: "22" }
-          - { os: windows-latest, node: "24" }
-          - { os: windows-latest, node: "26" }
-          - { os: ubuntu-latest, node: "22" }
-          - { os: ubuntu-latest, node: "24" }
+        os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     env:
@@ -41,7 +32,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - run: npm ci
       - run: npm run check
       - run: npm test -- embedded platform

@@ -10,7 +10,6 @@ import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.js"
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
 import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { PART_BYTES } from "../../src/backup/rounds/parts.js";
-import { groupBy } from "../../src/core/base/group-by.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { buildBatch } from "../../src/core/protocol/records/builder.js";
 import { makeTopic, until, untilServing, withAdmin } from "../../test/support/cluster.js";
@@ -178,7 +177,7 @@ async function writerTo(
   );
   return async (includes) => {
     const chosen = partitions.filter(({ partitionIndex }) => includes(partitionIndex));
-    const sends = [...groupBy(chosen, ({ leaderId }) => leaderId)].map(async ([leader, own]) => {
+    const sends = [...Map.groupBy(chosen, ({ leaderId }) => leaderId)].map(async ([leader, own]) => {
       if (leader < 0) return [];
       const partitionData = own.map(({ partitionIndex: index }) => ({ index, records: batches[index] }));
       const { responses } = await (await admin.broker(leader)).call(Apis.Produce, {

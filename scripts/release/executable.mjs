@@ -8,8 +8,6 @@ import { buildForm, nodeLicence } from "./form.mjs";
 import { payloadFiles, VERSION } from "./payload.mjs";
 
 await buildForm(async (directory, scratch) => {
-  if (Number.parseInt(process.versions.node, 10) < 26)
-    throw new Error(`Building the executable requires Node.js 26 or newer; this is ${process.versions.node}.`);
   const contents = (await payloadFiles({ native: true })).map((path) => [path, readFileSync(join(root, path))]);
   contents.push(["LICENSE-node", readFileSync(nodeLicence())]);
   const files = contents.map(([path, bytes]) => [path, bytes.length]);

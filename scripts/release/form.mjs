@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
+import { nodeProblem } from "../../cjs/installation.cjs";
 
 /**
  * Calls `write` with the output directory from the command line and a temporary directory, and
@@ -16,6 +17,8 @@ export async function buildForm(write, flags = []) {
   }
   const scratch = mkdtempSync(join(tmpdir(), "holdfast-release-"));
   try {
+    const problem = nodeProblem();
+    if (problem !== null) throw new Error(problem);
     mkdirSync(output, { recursive: true });
     process.stdout.write(`${await write(resolve(output), scratch)}\n`);
   } catch (error) {

@@ -117,8 +117,8 @@ async function writeRuntime(output, scratch) {
 
 async function run(program, ...args) {
   // On Windows, mvn is a .cmd file. A fresh clone has cross-spawn only after the build.
-  const { default: spawn } = await import("cross-spawn");
-  const { status, error } = spawn.sync(program, args, { stdio: ["ignore", 2, 2] });
+  const { spawnSync } = await import("cross-spawn");
+  const { status, error } = spawnSync(program, args, { stdio: ["ignore", 2, 2] });
   if (error)
     throw new Error(`${program} could not be started (${error.code}). Install Maven and a Java 25 development kit.`);
   if (status !== 0) throw new Error(`${program} exited with code ${status}.`);

@@ -61,7 +61,7 @@ function serve(socket: Socket, fake: FakeBroker, all: readonly FakeBroker[]): vo
   socket.on("error", () => undefined);
   socket.once("close", () => fake.closed++);
   const reader = new FrameReader(1_000_000);
-  socket.on("data", (bytes) => {
+  socket.on("data", (bytes: Buffer) => {
     reader.push(bytes);
     for (let frame = reader.next(); frame !== null; frame = reader.next()) {
       if (fake.view === null || fake.responsesLeft-- <= 0) continue;

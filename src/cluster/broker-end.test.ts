@@ -40,12 +40,6 @@ for (const [what, given, reason, isPermanent] of [
   ],
   ["is unexplained after an external SIGKILL", { exitStatus: "SIGKILL", log: "No space left on device" }, /^$/, false],
   [
-    "is explained by a crash of Node on Windows",
-    { exitStatus: "exit code 3221226505" },
-    /^Node\.js crashed\. .* before 24\.16 .* Install a newer version\.$/,
-    false,
-  ],
-  [
     "is explained by the removal of Node",
     { exitStatus: "exit code 127", log: "sh: 1: exec: /opt/node/bin/node: not found\n" },
     /could not be started \(.*node: not found\)\. Was it updated or removed\?/,

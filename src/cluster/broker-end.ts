@@ -52,7 +52,7 @@ export async function explainEnd(engine: Engine, evidence: EndEvidence): Promise
   if (report !== null) return { ...report, lastLogLines, exitCode };
   const permanentCause = permanentReason(lastLogLines, evidence) ?? (await fullDiskReason(evidence));
   if (permanentCause !== null) return { reason: permanentCause, isPermanent: true, lastLogLines, exitCode };
-  return { reason: memoryReason(evidence) || crashReason(exitStatus), isPermanent: false, lastLogLines, exitCode };
+  return { reason: memoryReason(evidence), isPermanent: false, lastLogLines, exitCode };
 }
 
 function permanentReason(lastLogLines: string, { exitStatus, plan }: EndEvidence): string | null {
@@ -91,14 +91,6 @@ function memoryReason({ exitStatus, log, hadOomKill }: EndEvidence): string {
   if (/heap out of memory|OutOfMemoryError|Cannot allocate memory/.test(log))
     return `The broker ran out of memory. ${MORE_MEMORY}`;
   return "";
-}
-
-/** Exit status on Windows after stack corruption in Node (0xC0000409). */
-const STACK_DAMAGE_STATUS = "exit code 3221226505";
-
-function crashReason(exitStatus: string): string {
-  if (exitStatus !== STACK_DAMAGE_STATUS) return "";
-  return "Node.js crashed. On Windows, versions before 24.16 can crash when opening a connection. Install a newer version.";
 }
 
 /**

@@ -7,7 +7,7 @@ import { CODE_BY_EXIT_CODE, ExitCode, Failure, messageOf } from "../runtime/fail
  * - `INVALID_ARGUMENT`: an argument of another method is invalid
  * - `UNKNOWN_BROKER`: no broker has this id
  * - `BROKER_DOWN`: the operation needs a running broker
- * - `UNSUPPORTED`: the engine, mode or Node version does not support the operation
+ * - `UNSUPPORTED`: the engine, mode or runtime does not support the operation
  * - `PORT_TAKEN`: a given port is in use
  * - `NOT_READY`: the cluster, a broker or a topic was not ready in time
  * - `TIMEOUT`: a condition did not become true in time

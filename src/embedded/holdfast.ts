@@ -6,7 +6,6 @@ import type { PowerLoss } from "../cluster/faults/power-losses.js";
 import { choosePlacement, placementOf } from "../cluster/placement.js";
 import { clientPortOf } from "../cluster/plan.js";
 import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
-import { nodeVersionProblem } from "../runtime/node-version.js";
 import type { BrokerHandle } from "./broker-handle.js";
 import type { WhyQuestion } from "./cluster-client.js";
 import { type ConnectedCluster, type ConnectOptions, connect } from "./connected-cluster.js";
@@ -107,8 +106,6 @@ export class Holdfast implements AsyncDisposable {
    * sync. On failure, rejects with a `HoldfastError` and leaves nothing running.
    */
   static async start(options: ClusterOptions = {}): Promise<Holdfast> {
-    const problem = nodeVersionProblem();
-    if (problem !== null) throw new HoldfastError("UNSUPPORTED", problem);
     await requireRealTimers();
     const resolved = await loadOptions(options);
     const secure = resolveSecureOptions(options.secure);

@@ -1,7 +1,7 @@
 // Shows records to people: in messages, in `console.log`, and in the diffs of failed assertions.
 
 import { isUtf8 } from "node:buffer";
-import { type InspectOptionsStylized, inspect } from "node:util";
+import { type InspectContext, inspect } from "node:util";
 import { escapeControls } from "../core/base/control-characters.js";
 import { shortened } from "./error.js";
 
@@ -56,7 +56,7 @@ function bytesText(bytes: Uint8Array | null): string | null {
 /** The properties that make a record readable. They change neither its keys nor its JSON. */
 export const READABLE: PropertyDescriptorMap = {
   [inspect.custom]: {
-    value(this: RecordData, depth: number, options: InspectOptionsStylized): string {
+    value(this: RecordData, depth: number, options: InspectContext): string {
       return depth < 0 ? recordLine(this) : `TopicRecord ${inspect(readable(this), { ...options, depth: 2 })}`;
     },
   },

@@ -232,7 +232,7 @@ test("a start without Apache Kafka's logins is refused, until the operator allow
   assert.equal(allowed.code, 0, allowed.stderr);
   assert.match(allowed.stderr, reason);
 
-  const { disk } = await readOnlyPorts();
+  const { disk } = readOnlyPorts();
   const node = nodeConfigOf({ ...properties, "log.dirs": data });
   assert.equal(isAdoption(disk, node), false);
   // Apache Kafka has run on the directory again.

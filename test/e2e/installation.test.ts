@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } fro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { repositoryRoot } from "../support/repository.js";
 
 // Tests the error messages for a clone that is only partly installed or built, and for a Node
@@ -27,6 +28,9 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 const ENTRIES = [
   ["bin/holdfast.js", () => [join(clone, "bin", "holdfast.js"), "--version"]],
   ["import", () => ["--input-type=module", "-e", IMPORT]],
+  ...["jest", "testcontainers", "vitest"].map(
+    (name) => [`holdfast/${name}`, () => ["--input-type=module", "-e", `import "holdfast/${name}";`]] as const,
+  ),
   ["require", () => ["--input-type=commonjs", "-e", REQUIRE]],
 ] as const;
 
@@ -52,10 +56,18 @@ for (const [entry, args] of ENTRIES) {
   test(`${entry}: the error for an old Node version names the required version`, () => {
     // The version check runs before any other code, so a newer Node that pretends to be old behaves
     // like an old one.
-    const old = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "18.20.8" })';
+    const old = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "25.9.0" })';
     const { status, stderr } = run(["--import", old, ...args()]);
     assert.equal(status, 1, stderr);
-    assert.match(stderr, /Holdfast requires Node.js 20\.19 or newer; this is 18\.20\.8\./);
+    assert.match(stderr, /Holdfast requires Node.js 26 or newer; this is 25\.9\.0\./);
     assert.doesNotMatch(stderr, /\n\s+at /, "no stack trace");
+  });
+}
+
+for (const file of ["index.js", "jest.js", "testcontainers.js", "vitest.js"]) {
+  test(`esm/${file} exports the same names as the library that it loads`, async () => {
+    const namesIn = async (folder: string): Promise<string[]> =>
+      Object.keys(await import(pathToFileURL(join(repositoryRoot(), folder, file)).href));
+    assert.deepEqual(await namesIn("esm"), await namesIn("dist/lib"));
   });
 }

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { cp, readFile, rm, writeFile } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { explainSystemError } from "../../src/core/base/system-error.js";
 import { openFilesAdvice } from "../../src/runtime/disk/open-file-limit.js";
-import { nodeVersionProblem } from "../../src/runtime/node-version.js";
-import { read } from "../house/source.js";
+import { read, root } from "../house/source.js";
 import { CommandLine } from "../support/command-line.js";
 import type { Running } from "../support/main-process.js";
 
@@ -113,7 +113,7 @@ test("the troubleshooting guide quotes the error for a cluster that is not ready
 
 test("the troubleshooting guide quotes the errors for too few open files, an old Node version and a full disk", () => {
   assertQuoted(openFilesAdvice(50) ?? "");
-  assertQuoted(nodeVersionProblem("18.20.8") ?? "");
+  assertQuoted(createRequire(import.meta.url)(join(root, "cjs", "installation.cjs")).nodeProblem("24.19.0"));
   const { problem, remedy } = explainSystemError("ENOSPC", "/srv/kafka-data") ?? {};
   const details = "(ENOSPC: no space left on device, write; /dev/sdb1 mounted at /srv)";
   assertQuoted(`Broker 2 died (exit code 1). ${problem} ${details}. ${remedy}`);

@@ -4,7 +4,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { read, root } from "../house/source.js";
-import { stripTypes } from "../support/strip-types.js";
 
 const recipes = ["recipes", "snapshots", "time", "placement"].flatMap((page) => [
   ...read(`docs/guide/${page}.md`).matchAll(/^## (.*)\n(?:(?!^## )[\s\S])*?```ts\n([\s\S]*?)```/gm),
@@ -15,8 +14,8 @@ for (const [, title, code] of recipes) {
     // The folder must be inside the repository, because the recipes import the package by its name.
     const folder = await mkdtemp(join(root, "dist", "recipe-"));
     try {
-      await writeFile(join(folder, "recipe.mjs"), await stripTypes(code));
-      const child = spawn(process.execPath, [join(folder, "recipe.mjs")], { stdio: ["ignore", "pipe", "pipe"] });
+      await writeFile(join(folder, "recipe.mts"), code);
+      const child = spawn(process.execPath, [join(folder, "recipe.mts")], { stdio: ["ignore", "pipe", "pipe"] });
       let text = "";
       for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (text += String(chunk)));
       const exit = await new Promise((resolve) => child.once("close", resolve));

@@ -7,22 +7,14 @@ import { until } from "../support/cluster.js";
 import { Program, skipWithoutProc } from "../support/project.js";
 import { sample, unlessAllVariants } from "../support/variants.js";
 import { guideExamplesFor } from "./guide-examples.js";
-import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, runWithNode, skipReason, Workplace } from "./newcomer.js";
+import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, skipReason, Workplace } from "./newcomer.js";
 
-// Tests what the README and the guides promise to new users, on each supported Node version. These
-// users are not root, have a read-only home directory, work in a path with spaces and non-Latin
-// characters, and need the network only to install the package.
+// Tests what the README and the guides promise to new users. These users are not root, have a read-only home
+// directory, work in a path with spaces and non-Latin characters, and need the network only to install the package.
 //
 // Installing and building take most of the time, so the tests share one clone and depend on their
-// order. The oldest Node version builds this clone, and the newest one builds from a git URL.
+// order.
 
-/**
- * Node versions to test, such as HOLDFAST_PACKAGE_NODES=20.19.0,22,24,26. Default: the version that
- * runs this test.
- */
-const NODES = (process.env.HOLDFAST_PACKAGE_NODES ?? "").split(",");
-const OLDEST = NODES[0];
-const NEWEST = NODES[NODES.length - 1];
 let place: Workplace;
 let clone = "";
 /** A project with the package installed as the guide describes. */
@@ -68,7 +60,7 @@ test("the tests run as a non-root user with a read-only home directory and no ne
     try { accessSync(process.env.HOME, constants.W_OK); } catch { home = "read-only"; }
     console.log(process.getuid() === 0, home, Object.keys(require("node:os").networkInterfaces()).join());`;
   const at = place.project("surroundings");
-  const printed = place.asNewcomer(process.execPath, at, ["node", "--input-type=commonjs", "-e", program]);
+  const printed = place.asNewcomer(at, ["node", "--input-type=commonjs", "-e", program]);
   assert.equal(printed, "false read-only lo\n");
 });
 
@@ -77,76 +69,61 @@ test("`npm ci` in a clone installs the dependencies without building", () => {
   assert.ok(!existsSync(join(clone, "dist")));
 });
 
-for (const version of NODES) {
-  const name = `Node ${version || process.version}`;
-
-  const steps = version === OLDEST ? "installs, builds and starts" : "starts";
-
-  test(`${name}: npm start in a clone ${steps} a cluster`, () => {
-    if (version === OLDEST)
-      for (const folder of ["node_modules", "dist"]) rmSync(join(clone, folder), { recursive: true, force: true });
-    const start = `
+test("npm start in a clone installs, builds and starts a cluster", () => {
+  for (const folder of ["node_modules", "dist"]) rmSync(join(clone, folder), { recursive: true, force: true });
+  const start = `
       rm -f ports.json
       npm start -- --any-port --json --ports-file ports.json > start.log 2>&1 &
       until [ -s ports.json ]; do kill -0 $! || { cat start.log; exit 1; }; sleep 0.2; done
       cat ports.json
       kill $!; wait $!; exit 0`;
-    const cluster = JSON.parse(place.asNewcomer(place.node(version), clone, ["sh", "-c", start], true));
-    assert.equal(cluster.brokers.length, 3);
-    if (version !== OLDEST) return;
-    for (const unneeded of ["node_modules/@biomejs/biome", "node_modules/playwright", "dist/test", "dist/types"])
-      assert.ok(!existsSync(join(clone, unneeded)), unneeded);
-  });
+  const cluster = JSON.parse(place.asNewcomer(clone, ["sh", "-c", start], true));
+  assert.equal(cluster.brokers.length, 3);
+  for (const unneeded of ["node_modules/@biomejs/biome", "node_modules/playwright", "dist/test", "dist/types"])
+    assert.ok(!existsSync(join(clone, unneeded)), unneeded);
+});
 
-  if (version === OLDEST) {
-    test("an interrupted `npm pack` leaves the working tree clean", {
-      skip: skipWithoutProc || unlessAllVariants,
-    }, async () => {
-      rmSync(join(clone, "dist", "tab"), { recursive: true });
-      const isBuilding = (program: Program) => program.stderr.includes("Building");
-      assert.equal(await gitStatusAfterInterrupting("npm pack", isBuilding), "");
-    });
+test("an interrupted `npm pack` leaves the working tree clean", {
+  skip: skipWithoutProc || unlessAllVariants,
+}, async () => {
+  rmSync(join(clone, "dist", "tab"), { recursive: true });
+  const isBuilding = (program: Program) => program.stderr.includes("Building");
+  assert.equal(await gitStatusAfterInterrupting("npm pack", isBuilding), "");
+});
 
-    test("`npm pack` builds missing parts and produces an archive that installs as the guide describes", () => {
-      rmSync(join(clone, "dist", "tab"), { recursive: true, force: true });
-      project = place.project("your-project");
-      const [commands] = examples("docs/guide/getting-started.md", "In your own project", "sh");
-      run(place.folder, "sh", "-e", "-c", commands.replace("holdfast up", "holdfast --version"));
-      for (const part of ["tab", "types/index.d.ts", "cjs/index.d.cts"])
-        assert.ok(existsSync(join(project, "node_modules", "holdfast", "dist", part)), part);
-      run(project, "npm", "install", "--ignore-scripts", REVALIDATE, "kafkajs@2", "vitest@4", "jest@30");
-    });
-  }
+test("`npm pack` builds missing parts and produces an archive that installs as the guide describes", () => {
+  rmSync(join(clone, "dist", "tab"), { recursive: true, force: true });
+  project = place.project("your-project");
+  const [commands] = examples("docs/guide/getting-started.md", "In your own project", "sh");
+  run(place.folder, "sh", "-e", "-c", commands.replace("holdfast up", "holdfast --version"));
+  for (const part of ["tab", "types/index.d.ts", "cjs/index.d.cts"])
+    assert.ok(existsSync(join(project, "node_modules", "holdfast", "dist", part)), part);
+  run(project, "npm", "install", "--ignore-scripts", REVALIDATE, "kafkajs@2", "vitest@4", "jest@30");
+});
 
-  test(`${name}: the package runs a cluster in a user's project`, () => {
-    assert.equal(place.asNewcomer(place.node(version), project, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
-  });
+test("the package runs a cluster in a user's project", () => {
+  assert.equal(place.asNewcomer(project, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
+});
 
-  // The following tests run at most on the oldest and newest Node versions, which is enough to find
-  // differences.
-  if (!sample([OLDEST, NEWEST]).includes(version)) continue;
+test("a cluster runs in the background, as the CI guide describes", () => {
+  const [start, stop] = examples("docs/guide/ci.md", "In the background", "sh");
+  const client = "echo hello | npx holdfast produce orders && npx holdfast consume orders --from-beginning";
+  const commands = `rm -f ports.json\n${start}${client}\n${stop}`;
+  assert.match(place.asNewcomer(project, ["sh", "-e", "-c", commands]), /^hello$/m);
+});
 
-  test(`${name}: a cluster runs in the background, as the CI guide describes`, () => {
-    const [start, stop] = examples("docs/guide/ci.md", "In the background", "sh");
-    const client = "echo hello | npx holdfast produce orders && npx holdfast consume orders --from-beginning";
-    const commands = `rm -f ports.json\n${start}${client}\n${stop}`;
-    assert.match(place.asNewcomer(place.node(version), project, ["sh", "-e", "-c", commands]), /^hello$/m);
-  });
-
-  test(`${name}: the example tests pass in ES modules, in CommonJS and with mocked time`, () => {
-    const node = place.node(version);
-    const [embedded] = examples("docs/guide/getting-started.md", "In a test");
-    place.asNewcomer(node, project, ["node", "--input-type=module", "-e", embedded]);
-    const vitest = createTestProject("vitest", version, "module", FAKE_TIMERS_VITEST);
-    const printed = place.asNewcomer(node, vitest, ["npx", "vitest", "run", "--no-color", TIMEOUT_OPTION]);
-    assert.match(printed, /Tests +3 passed/);
-    const jest = createTestProject("jest", version, "commonjs", FAKE_TIMERS_JEST);
-    place.asNewcomer(node, jest, ["npx", "jest", "--ci", TIMEOUT_OPTION]);
-    const own = join(project, `node-${version}.test.js`);
-    writeFileSync(own, FAKE_TIMERS_NODE);
-    place.asNewcomer(node, project, ["node", "--test", own]);
-  });
-}
+test("the example tests pass in ES modules, in CommonJS and with mocked time", () => {
+  const [embedded] = examples("docs/guide/getting-started.md", "In a test");
+  place.asNewcomer(project, ["node", "--input-type=module", "-e", embedded]);
+  const vitest = createTestProject("vitest", "module", FAKE_TIMERS_VITEST);
+  const printed = place.asNewcomer(vitest, ["npx", "vitest", "run", "--no-color", TIMEOUT_OPTION]);
+  assert.match(printed, /Tests +3 passed/);
+  const jest = createTestProject("jest", "commonjs", FAKE_TIMERS_JEST);
+  place.asNewcomer(jest, ["npx", "jest", "--ci", TIMEOUT_OPTION]);
+  const own = join(project, "node.test.js");
+  writeFileSync(own, FAKE_TIMERS_NODE);
+  place.asNewcomer(project, ["node", "--test", own]);
+});
 
 test("Jest's sandbox for ES modules can import two entry points at once", () => {
   const at = join(project, "jest-modules");
@@ -158,21 +135,21 @@ test("Jest's sandbox for ES modules can import two entry points at once", () => 
   });`;
   writeFileSync(join(at, "imports.test.mjs"), program);
   const command = `NODE_OPTIONS=--experimental-vm-modules npx jest --ci ${TIMEOUT_OPTION} 2>&1`;
-  assert.match(place.asNewcomer(process.execPath, at, ["sh", "-c", command]), /Tests:? +1 passed/);
+  assert.match(place.asNewcomer(at, ["sh", "-c", command]), /Tests:? +1 passed/);
 });
 
 for (const [runner, ...options] of sample([
   ["vitest", "run", "--no-color", "--hookTimeout=60000"],
   ["jest", "--ci"],
 ] as const)) {
-  test(`the guides' examples for skipped time, snapshots and records pass in ${runner}`, async () => {
+  test(`the guides' examples for skipped time, snapshots and records pass in ${runner}`, () => {
     const at = join(project, `guides-${runner}`);
     mkdirSync(at);
     writeFileSync(join(at, "package.json"), JSON.stringify({ type: runner === "vitest" ? "module" : "commonjs" }));
-    writeFileSync(join(at, "guides.test.js"), await guideExamplesFor(runner));
+    writeFileSync(join(at, "guides.test.js"), guideExamplesFor(runner));
     // Jest prints its results to standard error.
     const command = `npx ${runner} ${options.join(" ")} ${TIMEOUT_OPTION} 2>&1`;
-    assert.match(place.asNewcomer(place.node(NEWEST), at, ["sh", "-c", command]), /Tests:? +8 passed/);
+    assert.match(place.asNewcomer(at, ["sh", "-c", command]), /Tests:? +8 passed/);
   });
 }
 
@@ -183,7 +160,7 @@ test("`npm ci` installs an archive that is committed to a project, as the CI gui
   const [commands] = examples("docs/guide/ci.md", "Install", "sh");
   run(place.folder, "sh", "-e", "-c", commands.replaceAll("your-project", "team-project"));
   run(at, "npm", "ci", "--ignore-scripts");
-  assert.equal(place.asNewcomer(process.execPath, at, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
+  assert.equal(place.asNewcomer(at, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
 });
 
 test("an interrupted test run leaves the working tree clean", { skip: skipWithoutProc }, async () => {
@@ -191,13 +168,12 @@ test("an interrupted test run leaves the working tree clean", { skip: skipWithou
   assert.equal(await gitStatusAfterInterrupting("npm test -- e2e", runsCluster), "");
 });
 
-test(`Node ${NEWEST || process.version}: npm builds the package when it installs from a git URL`, {
+test("npm builds the package when it installs from a git URL", {
   skip: unlessAllVariants,
 }, () => {
   const at = place.project("from git");
-  const node = place.node(NEWEST);
-  runWithNode(node, at, "npm", "install", `git+${pathToFileURL(place.clone("repository"))}`);
-  assert.equal(runWithNode(node, at, "npx", ...ROUND_TRIP_COMMAND), "hello\n");
+  run(at, "npm", "install", `git+${pathToFileURL(place.clone("repository"))}`);
+  assert.equal(run(at, "npx", ...ROUND_TRIP_COMMAND), "hello\n");
 });
 
 /** Per-test timeout, long enough for a busy machine. */
@@ -207,8 +183,8 @@ const TIMEOUT_OPTION = "--testTimeout=60000";
  * Creates a folder for a test runner, containing the recipe's configuration and tests plus one
  * additional test.
  */
-function createTestProject(runner: "vitest" | "jest", version: string, type: string, more: string): string {
-  const at = join(project, `${runner}-${version}`);
+function createTestProject(runner: "vitest" | "jest", type: string, more: string): string {
+  const at = join(project, runner);
   mkdirSync(at);
   writeFileSync(join(at, "package.json"), JSON.stringify({ private: true, type }));
   const [config, recipe] = examples("docs/guide/recipes.md", runner === "vitest" ? "Vitest" : "Jest");

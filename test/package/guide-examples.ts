@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
-import { stripTypes } from "../support/strip-types.js";
 import { root } from "./newcomer.js";
 
 /** Guides whose examples run in every test runner, with a pattern for their headings. */
@@ -16,7 +16,7 @@ const IMPORT = /^import (.*) from (".*");\n/gm;
  * Returns a test file containing the guides' examples for skipped time, snapshots and records. An
  * example that defines no tests is wrapped in one. The file for Jest is CommonJS.
  */
-export async function guideExamplesFor(runner: "vitest" | "jest"): Promise<string> {
+export function guideExamplesFor(runner: "vitest" | "jest"): string {
   const imports = new Set(
     runner === "vitest" ? ['import { afterAll, beforeAll, beforeEach, describe, test } from "vitest";'] : [],
   );
@@ -24,9 +24,11 @@ export async function guideExamplesFor(runner: "vitest" | "jest"): Promise<strin
   for (const [guide, headings] of GUIDES) {
     for (const [, title, typed] of readFileSync(join(root, `docs/guide/${guide}.md`), "utf8").matchAll(EXAMPLE)) {
       if (!headings.test(title)) continue;
-      const code = await stripTypes(typed);
-      for (const [, names, from] of code.matchAll(IMPORT)) {
+      const code = stripTypeScriptTypes(typed);
+      for (const [, stripped, from] of code.matchAll(IMPORT)) {
         if (from === '"node:test"') continue;
+        // Types are replaced by spaces, and the same import must not be repeated.
+        const names = stripped.replace(/,? +}/, " }");
         imports.add(runner === "vitest" ? `import ${names} from ${from};` : `const ${names} = require(${from});`);
       }
       const start = code.includes('"node:test"') ? "describe(TITLE, () => {" : "test(TITLE, async () => {";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { withRegistryAccess } from "../support/registry-access.js";
@@ -138,27 +138,12 @@ export class Workplace {
   }
 
   /**
-   * Returns the path to the executable of a Node version; "" means the version that runs this test.
-   * Other versions are installed once from the npm package `node`, whose install script must be
-   * allowed to run.
-   */
-  node(version: string): string {
-    if (version === "" || process.version.startsWith(`v${version}.`)) return process.execPath;
-    const at = join(this.top, `node-${version}`);
-    if (!existsSync(at)) {
-      mkdirSync(at);
-      run(at, "npm", "install", "--prefix", at, `node@${version}`);
-    }
-    return join(at, "node_modules", "node", "bin", "node");
-  }
-
-  /**
    * Runs a command as a new user would, as far as this machine permits: not as root, with a
    * read-only home directory, and without a network unless `isOnline` is true.
    */
-  asNewcomer(node: string, cwd: string, command: readonly string[], isOnline = false): string {
+  asNewcomer(cwd: string, command: readonly string[], isOnline = false): string {
     const env = {
-      PATH: pathWith(node),
+      PATH: pathWith(process.execPath),
       HOME: join(this.top, "home"),
       TMPDIR: join(this.top, "tmp"),
       ...NO_EXTRA_REQUESTS,

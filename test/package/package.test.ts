@@ -59,7 +59,7 @@ test("the package has the notices of the libraries that it bundles", () => {
 
 test("the libraries that are loaded on first use work without further packages", () => {
   const load = (name: string): string => `require("./node_modules/holdfast/dist/libraries/${name}.cjs")`;
-  const script = `[typeof ${load("aws-credentials")}.fromIni, typeof ${load("proxy-agents")}.HttpsProxyAgent].join()`;
+  const script = `[typeof ${load("aws-credentials")}.fromIni, typeof ${load("openid")}.discovery].join()`;
   assert.equal(run(project, process.execPath, "--input-type=commonjs", "-p", script).trim(), "function,function");
 });
 
@@ -70,7 +70,7 @@ test("publint and Are The Types Wrong report no problems", () => {
 
 /**
  * A program that runs both tools. It ignores problems with `node10` resolution, because that mode
- * does not support `exports`, whereas all supported Node versions do.
+ * does not support `exports`, whereas Node does.
  */
 const CHECK = `
 import { readFileSync } from "node:fs";

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import zlib from "node:zlib";
 import { filesBelow, read, root } from "../house/source.js";
 import { Project } from "../support/project.js";
 import { typeScriptTools } from "../support/typescript-tools.js";
@@ -81,9 +80,7 @@ test("the recipe for NestJS passes", async () => {
   assert.match(await run(`${VITEST} guides nest.test.ts`), /Tests +1 passed/);
 });
 
-test("the recipe for @platformatic/kafka passes", {
-  skip: process.env.CI !== "true" && !("zstdDecompressSync" in zlib) && "@platformatic/kafka needs Node 22.22",
-}, async () => {
+test("the recipe for @platformatic/kafka passes", async () => {
   assert.match(await run(`${VITEST} guides platformatic.test.ts`), /Tests +1 passed/);
 });
 

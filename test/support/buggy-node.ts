@@ -78,5 +78,4 @@ replaceMethod(
     },
 );
 
-const loadZstd = (): Promise<never> => Promise.reject(new Error("this node has no zstd"));
-await serveNode({ config: process.argv.at(-1), set: [] }, { saveCode() {}, loadZstd });
+await serveNode({ config: process.argv.at(-1), set: [] }, { saveCode() {} });

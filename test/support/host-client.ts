@@ -21,7 +21,7 @@ export class HostClient {
 
   private constructor(socket: Socket) {
     this.socket = socket;
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       this.reader.push(new Uint8Array(bytes));
       const frame = this.reader.next();
       if (frame !== null) this.onFrame(frame);

@@ -1,5 +1,5 @@
 import { createRequire } from "node:module";
-import { Zstd } from "@hpcc-js/wasm-zstd";
+import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import kafkajs from "kafkajs";
 import { compressFrame, decompressFrame } from "lz4-napi";
 import snappy from "snappy";
@@ -17,8 +17,8 @@ CompressionCodecs[CompressionTypes.LZ4] = () => ({
   decompress: (buffer: Buffer) => decompressFrame(buffer),
 });
 CompressionCodecs[CompressionTypes.ZSTD] = () => ({
-  compress: async (encoder: { buffer: Buffer }) => Buffer.from((await Zstd.load()).compress(encoder.buffer)),
-  decompress: async (buffer: Buffer) => Buffer.from((await Zstd.load()).decompress(buffer)),
+  compress: async (encoder: { buffer: Buffer }) => zstdCompressSync(encoder.buffer),
+  decompress: async (buffer: Buffer) => zstdDecompressSync(buffer),
 });
 
 /**

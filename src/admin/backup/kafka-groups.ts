@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/base/group-by.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
@@ -69,7 +68,7 @@ export class GroupReader {
     const listings = answers.filter((each) => typeof each !== "string");
     const listed = listings.flatMap(({ link, groups }) => groups.map((group) => ({ ...group, link })));
     const shares = listed.filter(({ protocolType }) => protocolType === "share").map(({ groupId }) => groupId);
-    const byGroup = groupBy(listed, ({ groupId }) => groupId);
+    const byGroup = Map.groupBy(listed, ({ groupId }) => groupId);
     const names = [...new Set([...byGroup.keys(), ...this.known.keys()])].sort();
     const wanted = names.filter((group) => this.known.has(group) || !shares.includes(group));
     const fetched = await Promise.all(

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/base/group-by.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { Apis } from "../../core/protocol/apis.js";
 import { encodeRecordKey, encodeRecordValue } from "../../core/protocol/coordinator-record.js";
@@ -53,7 +52,7 @@ export function positionLogs(
   ports: RecordPorts,
 ): { end: number; batches: Uint8Array }[] {
   const { OffsetCommit } = GroupRecords;
-  const byPartition = groupBy(positions, ({ group }) => GROUP_COORDINATOR.partitionOf(group, POSITION_PARTITIONS));
+  const byPartition = Map.groupBy(positions, ({ group }) => GROUP_COORDINATOR.partitionOf(group, POSITION_PARTITIONS));
   return Array.from({ length: POSITION_PARTITIONS }, (_, index) => {
     const records = (byPartition.get(index) ?? []).map((position) => ({
       key: encodeRecordKey(OffsetCommit, position),

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/base/group-by.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { Digest } from "../../core/ports/index.js";
 import { Apis } from "../../core/protocol/apis.js";
@@ -120,7 +119,7 @@ async function request(
 ): Promise<(log: CutLog) => { errorCode: number; records: Uint8Array }> {
   const { isForeign } = positions[0].log;
   const partitionMaxBytes = Math.min(maxBytes, PARTITION_BYTES);
-  const topics = [...groupBy(positions, ({ log }) => log.topicId)].map(([topicId, own]) => ({
+  const topics = [...Map.groupBy(positions, ({ log }) => log.topicId)].map(([topicId, own]) => ({
     ...(isForeign ? { topic: own[0].log.topic } : { topicId }),
     partitions: own.map(({ log, offset: fetchOffset }) => ({
       partition: log.partition,

@@ -2,7 +2,6 @@ import type { SavedLog } from "../../admin/backup/manifest.js";
 import { keyOf, type Manifest, sha256Of } from "../../admin/backup/manifest.js";
 import type { RecordPorts } from "../../admin/client/client-runtime.js";
 import { recordPorts } from "../../admin/client/record-ports.js";
-import { groupBy } from "../../core/base/group-by.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { Backup, type LogFeed } from "../backup.js";
 import { Damage, decodeImage, manifestName } from "../repository.js";
@@ -82,7 +81,7 @@ export class Moment extends Backup {
       if (next !== null && next.previous !== hash) throw new Damage(roundName(number), "foreign");
       const takers = logs.map((log) => wanted.get(keyOf(log)));
       const needed = pieces.filter(([log]) => (takers[log]?.since ?? Number.POSITIVE_INFINITY) <= number);
-      for (const [index, inPart] of [...groupBy(needed, ([, part]) => part)].sort(([a], [b]) => a - b)) {
+      for (const [index, inPart] of [...Map.groupBy(needed, ([, part]) => part)].sort(([a], [b]) => a - b)) {
         const part = parts.at(index);
         const bytes = part === undefined ? body : await rounds.repository.read(part, "", partName(number, part));
         for (const [log, , position, size] of inPart)

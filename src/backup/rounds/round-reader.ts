@@ -3,7 +3,6 @@ import type { Cut, CutLog } from "../../admin/backup/cut.js";
 import { instantOf } from "../../admin/backup/log-copy.js";
 import { type LogReader, OutdatedCut } from "../../admin/backup/log-reader.js";
 import { keyOf, type LogName } from "../../admin/backup/manifest.js";
-import { groupBy } from "../../core/base/group-by.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { Failure } from "../../runtime/failure.js";
 import { inParallel } from "../parallel.js";
@@ -60,7 +59,7 @@ export class RoundReader {
             this.isInDoubt || tail.problem !== null || this.unreadable.has(keyOf(log)),
           );
       this.isInDoubt = false;
-      const byLeader = [...groupBy(jobs, ({ log }) => log.leader).values()];
+      const byLeader = [...Map.groupBy(jobs, ({ log }) => log.leader).values()];
       await inParallel(byLeader, PARALLEL_LEADERS, (own) => this.readFromLeader(own, parts));
       const open = jobs.filter(({ tail }) => tail.needsAnotherCut);
       const isHopeless = open.every(({ log, tail }) => tail.problem !== null && this.unreadable.has(keyOf(log)));

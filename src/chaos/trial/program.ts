@@ -1,6 +1,6 @@
 import { type ChildProcess, spawnSync } from "node:child_process";
 import type { Readable } from "node:stream";
-import spawn from "cross-spawn";
+import { spawn } from "cross-spawn";
 import type { Guardian } from "../../cluster/guardian.js";
 import { ExitCode, Failure } from "../../runtime/failure.js";
 

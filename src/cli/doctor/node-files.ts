@@ -49,7 +49,7 @@ import { finding, located, type MoveFinding, startObstacle } from "./verdict.js"
 export async function checkNodeFiles(
   command: ContainerCommand & { readonly container?: boolean },
 ): Promise<MoveFinding[]> {
-  const ports = await readOnlyPorts();
+  const ports = readOnlyPorts();
   try {
     if (command.container !== true) return checkNode(ports, command);
     process.env.HOLDFAST_IMAGE_ROOT ??= "/";

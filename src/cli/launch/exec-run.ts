@@ -159,7 +159,7 @@ async function runWith(
   stop: StopSignals,
 ): Promise<number> {
   // On Windows, npm and many other commands are .cmd files, which `cross-spawn` finds and quotes.
-  const [{ default: spawn }, { Descendants }] = await Promise.all([import("cross-spawn"), import("./descendants.js")]);
+  const [{ spawn }, { Descendants }] = await Promise.all([import("cross-spawn"), import("./descendants.js")]);
   const [file, ...args] = words;
   const bootstrapServers = clientAddressesOf(plan);
   const env = {

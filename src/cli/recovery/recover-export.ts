@@ -24,7 +24,7 @@ const CHUNK_BYTES = 64 * 1024;
 /** Prints the records in a log's folder or in a segment file. */
 export function exportRecords(given: string, options: ExportOptions): Promise<void> {
   return withFileFailures(async () => {
-    const ports = await readOnlyPorts();
+    const ports = readOnlyPorts();
     const { files, place } = findSegments(ports.disk, given);
     const folder = corePath(given);
     // Only a log's own folder can be continued by the journal next to it.

@@ -31,7 +31,7 @@ interface LogReport extends TopicPartition, CheckedLog {
 /** Shows what the directories of nodes contain. Reads every batch, and changes nothing. */
 export function inspectNodes(options: NodeChoice & { readonly json?: boolean }): Promise<void> {
   return withFileFailures(async () => {
-    const ports = await readOnlyPorts();
+    const ports = readOnlyPorts();
     const nodes = chooseNodes(ports.disk, options).nodes.map((files) => inspect(ports, files));
     const isIntact = nodes.every(
       ({ directories, metadata, logs }) =>

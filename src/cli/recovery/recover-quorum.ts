@@ -37,7 +37,7 @@ interface NodePlan {
 /** Rebuilds the quorum from the metadata of one node, once the user agrees. */
 export function recoverQuorum(options: QuorumOptions): Promise<void> {
   return withFileFailures(async () => {
-    const ports = await (options.dryRun ? readOnlyPorts() : filePorts());
+    const ports = options.dryRun ? readOnlyPorts() : filePorts();
     const chosen = chooseNodes(ports.disk, options);
     if (options.dryRun) await rebuild(ports, chosen, options);
     else await whileLocked(ports, chosen, () => rebuild(ports, chosen, options));

@@ -23,14 +23,12 @@ export interface ChosenNodes {
   readonly configFiles: readonly string[];
 }
 
-export async function filePorts(): Promise<Ports> {
-  const ports = createNodePorts({ logLevel: "error", logFormat: "text", logDescriptor: 2 });
-  await ports.compression.prepare();
-  return ports;
+export function filePorts(): Ports {
+  return createNodePorts({ logLevel: "error", logFormat: "text", logDescriptor: 2 });
 }
 
-export async function readOnlyPorts(): Promise<Ports> {
-  return { ...(await filePorts()), disk: new ReadOnlyDisk() };
+export function readOnlyPorts(): Ports {
+  return { ...filePorts(), disk: new ReadOnlyDisk() };
 }
 
 /** Returns a path in the form that the core uses: absolute, and with forward slashes. */

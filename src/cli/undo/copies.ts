@@ -1,7 +1,6 @@
 import { commandsFor, eraseRetained, findErasable, listRetained } from "../../admin/retained-copies.js";
 import type { ListedCopy } from "../../admin/undo-reports.js";
 import { formatOffsets } from "../../console/units.js";
-import { groupBy } from "../../core/base/group-by.js";
 import { formatBytes } from "../../core/base/text.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { confirmPlan } from "../confirm.js";
@@ -19,9 +18,9 @@ export async function list(topic: string | undefined, options: CommonOptions): P
   const found = await withAdmin(options, listRetained);
   const copies = found.copies.filter((copy) => topic === undefined || copy.topic === topic);
   if (options.json) return printJson({ ...found, copies });
-  for (const group of groupBy(copies, ({ kind, reason }) => `${kind} ${reason}`).values())
+  for (const group of Map.groupBy(copies, ({ kind, reason }) => `${kind} ${reason}`).values())
     print(`${groupText(group)}\n${indent(commandsText(group[0]))}\n`);
-  const totals = [...groupBy(copies, ({ broker }) => broker)]
+  const totals = [...Map.groupBy(copies, ({ broker }) => broker)]
     .sort(([a], [b]) => a - b)
     .map(([broker, own]) => `${formatBytes(own.reduce((sum, { bytes }) => sum + bytes, 0))} on broker ${broker}`);
   if (copies.length > 0) print(`In ${counted(copies.length, "folder")}: ${totals.join(", ")}`);

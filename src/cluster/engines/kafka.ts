@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import spawn from "cross-spawn";
+import { spawn } from "cross-spawn";
 import { BOOTSTRAP_FILE, FIRST_SNAPSHOT } from "../../core/server/bootstrap-file.js";
 import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.js";
 import { renameWhenReleased } from "../../runtime/disk/held-files.js";

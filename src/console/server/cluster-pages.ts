@@ -1,4 +1,5 @@
 import { Hono } from "hono";
+import { mount } from "hono/mount";
 import type { HttpAddress } from "../../admin/client/broker-link.js";
 import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import type { RegistryAccess } from "../../admin/registry/registry-access.js";
@@ -98,7 +99,10 @@ export class ClusterPages {
       scratch.addStoreRoute(app);
       courseRoutes(scratch)(app, cluster);
     });
-    app.mount("/scratch", (request) => scratch.fetch(request));
+    app.all(
+      "/scratch/*",
+      mount((request) => scratch.fetch(request)),
+    );
     addPages(app);
   }
 

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { mount } from "hono/mount";
 import type { RegistryAccess } from "../../admin/registry/registry-access.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { hostPortText } from "../../core/base/network-address.js";
@@ -119,7 +120,10 @@ function sharedPages(served: readonly ClusterTarget[], guard: GuardOptions): Pic
   // The first cluster is also available at the paths without a cluster name.
   const first = new ClusterPages(served[0].target, { ...served[0], ...common }, (app) => {
     for (const [at, name] of clusters.entries())
-      app.mount(`${CLUSTERS_PATH}/${name}`, (request) => (at === 0 ? app : others[at - 1].app).fetch(request));
+      app.all(
+        `${CLUSTERS_PATH}/${name}/*`,
+        mount((request) => (at === 0 ? app : others[at - 1].app).fetch(request)),
+      );
   });
   return {
     app: first.app,

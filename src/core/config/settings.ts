@@ -92,7 +92,7 @@ const latestByNode: WeakMap<NodeConfig, CachedSettings> = new WeakMap();
 function latestSettings(overrides: BrokerOverrides, node: NodeConfig): CachedSettings {
   const known = latestByNode.get(node);
   if (known?.overrides.cluster === overrides.cluster && known.overrides.broker === overrides.broker) return known;
-  const fresh = { overrides, broker: new EffectiveBroker(overrides, node), topics: new WeakMap() };
+  const fresh: CachedSettings = { overrides, broker: new EffectiveBroker(overrides, node), topics: new WeakMap() };
   latestByNode.set(node, fresh);
   return fresh;
 }

@@ -1,6 +1,5 @@
 // Decides from the controller's notes and the brokers' copies what can be restored, and from which copies.
 
-import { groupBy } from "../base/group-by.js";
 import { type OffsetRange, subtractRanges } from "../base/offset-ranges.js";
 import { type Uuid, uuidToBytes } from "../base/uuid.js";
 import { ConfigResource, type MetadataImage } from "../metadata/image.js";
@@ -66,7 +65,7 @@ export function catalogue(
   topicIds: Iterable<Uuid> = notesIn(image, "deleted").keys(),
 ): Entry[] {
   const keyOf = ({ topicId, kind }: LackReport): string => `${topicId} ${kind}`;
-  const [grouped, lacks] = [groupBy(copies, keyOf), groupBy(lacking, keyOf)];
+  const [grouped, lacks] = [Map.groupBy(copies, keyOf), Map.groupBy(lacking, keyOf)];
   const entries = [...topicIds]
     .flatMap((topicId) => {
       const note = readNote(image.configs.byResource, "deleted", topicId);
@@ -89,7 +88,7 @@ export function missingOf({ partitions }: Entry): MissingRecords[] {
 
 function deletedEntry(topicId: Uuid, note: DeletedTopic, copies: readonly BrokerCopy[]): Entry {
   const { topic, by, timeMs, replicationFactor } = note;
-  const byPartition = groupBy(copies, ({ partition }) => partition);
+  const byPartition = Map.groupBy(copies, ({ partition }) => partition);
   const partitions = note.partitions.map((state, index) => deletedRange(state, byPartition.get(index) ?? []));
   const identity = { id: entryId(topicId, "deleted"), kind: "deleted", cause: "delete-topic" };
   return { ...identity, topic, topicId, by, timeMs, replicationFactor, configs: portable(note.configs), partitions };
@@ -125,8 +124,8 @@ function rangeEntries(image: MetadataImage, { copies, lacking, missingBrokers }:
   const [{ topicId, kind }] = copies;
   const shape = shapeOf(image, topicId);
   if (shape === null) return [];
-  const byPartition = groupBy(copies, ({ partition }) => partition);
-  const lacks = groupBy(lacking, ({ partition }) => partition);
+  const byPartition = Map.groupBy(copies, ({ partition }) => partition);
+  const lacks = Map.groupBy(lacking, ({ partition }) => partition);
   const runs = shape.partitions.map((_, index) => runsOf(byPartition.get(index) ?? []));
   // Nothing shows which entry a missing record would have joined, so all entries lack it.
   const verdicts = shape.partitions.map((state, index) =>

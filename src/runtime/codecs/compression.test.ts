@@ -5,12 +5,11 @@ import { crc32c } from "../../core/base/crc32c.js";
 import { SeededRandom } from "../../core/base/random.js";
 import { type CodecId, CompressionError } from "../../core/ports/index.js";
 import { decompressedBytes, lz4FrameBytes } from "../../core/protocol/records/content-size.js";
-import { loadCompression } from "./compression.js";
+import { NodeCompression } from "./compression.js";
 import { loadDigest } from "./digest.js";
 import { decompressLoneBlock } from "./lz4.js";
 import { isOutOfMemory, requireAddressSpace, requireMemory } from "./out-of-memory.js";
 import { xxHash32 } from "./xx-hash-32.js";
-import { PortableZstd } from "./zstd.js";
 
 const CODECS: [string, CodecId][] = [
   ["gzip", 1],
@@ -21,9 +20,8 @@ const CODECS: [string, CodecId][] = [
 const text = new TextEncoder().encode("the same words again and again, ".repeat(10_000));
 
 for (const [name, codec] of CODECS) {
-  test(`${name}: decompressing restores the original data`, async () => {
-    const compression = await loadCompression();
-    assert.ok(compression.supports(codec));
+  test(`${name}: decompressing restores the original data`, () => {
+    const compression = new NodeCompression();
     const small = compression.compress(codec, text);
     assert.ok(small.length < text.length / 10);
     assert.deepEqual(compression.decompress(codec, small, text.length), text);
@@ -34,8 +32,8 @@ for (const [name, codec] of CODECS) {
     assert.ok(decompressedBytes(codec, small, true) >= text.length - tolerance);
   });
 
-  test(`${name}: oversized and damaged data throw a CompressionError`, async () => {
-    const compression = await loadCompression();
+  test(`${name}: oversized and damaged data throw a CompressionError`, () => {
+    const compression = new NodeCompression();
     const small = compression.compress(codec, text);
     const isTooLarge = (error: unknown) => error instanceof CompressionError && error.isTooLarge;
     assert.throws(() => compression.decompress(codec, small, text.length - 1), isTooLarge);
@@ -48,8 +46,8 @@ for (const [name, codec] of CODECS) {
 }
 
 for (const [name, codec] of CODECS.filter(([name]) => name === "gzip" || name === "zstd")) {
-  test(`${name}: data of any size is restored, and its last byte counts against the limit`, async () => {
-    const compression = await loadCompression();
+  test(`${name}: data of any size is restored, and its last byte counts against the limit`, () => {
+    const compression = new NodeCompression();
     for (const size of [1, 16_383, 16_384, 16_385, 100_000, 2 ** 21 - 1, 2 ** 21, 2 ** 21 + 1, 5_000_000]) {
       const plain = Uint8Array.from({ length: size }, (_, at) => at % 251);
       const packed = compression.compress(codec, plain);
@@ -59,8 +57,8 @@ for (const [name, codec] of CODECS.filter(([name]) => name === "gzip" || name ==
   });
 }
 
-test("gzip: the size in a trailer neither passes if it is wrong nor hides an earlier member", async () => {
-  const compression = await loadCompression();
+test("gzip: the size in a trailer neither passes if it is wrong nor hides an earlier member", () => {
+  const compression = new NodeCompression();
   const packed = compression.compress(1, text);
   const lying = Uint8Array.from(packed).fill(0x7f, -4);
   assert.throws(() => compression.decompress(1, lying, 2 ** 31), CompressionError);
@@ -99,21 +97,8 @@ test("CRC-32C stays the same when the native module takes over in the middle of 
   assert.equal(digest.crc32c(bytes, 0, bytes.length), crc);
 });
 
-test("portable zstd handles valid frames immediately, but compresses only once its compressor has loaded", async () => {
-  const zstd = new PortableZstd();
-  for (const length of [0, 1, 131_072, 131_073, text.length]) {
-    const frame = zstd.compress(text.subarray(0, length));
-    assert.deepEqual(zstd.decompress(frame, length), text.slice(0, length), `${length} bytes`);
-  }
-  await zstd.prepare();
-  const small = zstd.compress(text);
-  assert.ok(small.length < text.length / 10);
-  assert.deepEqual(zstd.decompress(small, text.length), text);
-  assert.throws(() => zstd.decompress(small, text.length - 1), CompressionError);
-});
-
-test("lz4: the size of a frame is known before it is decompressed", async () => {
-  const compression = await loadCompression();
+test("lz4: the size of a frame is known before it is decompressed", () => {
+  const compression = new NodeCompression();
   const random = new SeededRandom(5);
   for (const length of [0, 1, 14, 65_536, 65_537, 300_000]) {
     // Mix compressible and random parts.

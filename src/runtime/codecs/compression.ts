@@ -10,7 +10,7 @@ import { compressLz4, decompressLoneBlock, decompressLz4 } from "./lz4.js";
 import { isOutOfMemory, requireMemory } from "./out-of-memory.js";
 import { compressSnappy, decompressSnappy } from "./snappy.js";
 import { zlibOptions } from "./zlib-options.js";
-import { createZstd, PortableZstd, type Zstd } from "./zstd.js";
+import { areFramesFinished } from "./zstd-frames.js";
 
 /**
  * Types of the native modules. If a module is missing, a plain JavaScript implementation is used.
@@ -37,16 +37,6 @@ const WORKING_MEMORY_FACTORS = { 1: 2, 2: 1, 3: 3, 4: 2 } as const;
  */
 const MIN_MEMORY_CHECK_BYTES = 16384;
 
-/**
- * Returns the codecs available on this machine, fully loaded. Codecs without a native module fall
- * back to a slower JavaScript implementation.
- */
-export async function loadCompression(): Promise<Compression> {
-  const compression = new NodeCompression();
-  await compression.prepare();
-  return compression;
-}
-
 /** A lazily loaded module: undefined until first use, and null if it is not installed. */
 type Lazy<M> = M | null | undefined;
 
@@ -54,16 +44,6 @@ type Lazy<M> = M | null | undefined;
 export class NodeCompression implements Compression {
   private snappy: Lazy<Snappy> = undefined;
   private lz4: Lazy<Lz4> = undefined;
-  private zstd: Zstd | null = null;
-
-  /**
-   * Resolves when all codecs are fully loaded. Until then, zstd output is uncompressed on Node
-   * versions without built-in zstd.
-   */
-  async prepare(): Promise<void> {
-    const zstd = this.zstdModule();
-    if (zstd instanceof PortableZstd) await zstd.prepare();
-  }
 
   supports(): boolean {
     return true;
@@ -79,18 +59,13 @@ export class NodeCompression implements Compression {
     return this.lz4;
   }
 
-  private zstdModule(): Zstd {
-    this.zstd ??= createZstd();
-    return this.zstd;
-  }
-
   compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array {
     if (codec === 1)
       return toPlainBytes(process.getBuiltinModule("node:zlib").gzipSync(bytes, level === undefined ? {} : { level }));
     if (codec === 2) return toPlainBytes(this.snappyModule()?.compressSync(bytes) ?? compressSnappy(bytes));
     if (codec === 3 && level !== undefined) return compressLz4(bytes, level);
     if (codec === 3) return toPlainBytes(this.lz4Module()?.compressFrameSync(toBuffer(bytes)) ?? compressLz4(bytes));
-    return toPlainBytes(this.zstdModule().compress(bytes, level));
+    return toPlainBytes(compressZstd(bytes, level));
   }
 
   decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
@@ -118,11 +93,23 @@ export class NodeCompression implements Compression {
       return (
         (this.snappyModule()?.uncompressSync(bytes) as Uint8Array | undefined) ?? decompressSnappy(bytes, maxBytes)
       );
-    if (codec === 4) return this.zstdModule().decompress(bytes, maxBytes);
+    if (codec === 4) return decompressZstd(bytes, maxBytes);
     const lz4 = this.lz4Module();
     if (lz4 === null) return decompressLz4(bytes, maxBytes);
     return decompressLoneBlock(bytes, lz4.uncompressSync) ?? lz4.decompressFrameSync(toBuffer(bytes));
   }
+}
+
+function compressZstd(bytes: Uint8Array, level?: number): Uint8Array {
+  const { zstdCompressSync, constants } = process.getBuiltinModule("node:zlib");
+  return zstdCompressSync(bytes, level === undefined ? {} : { params: { [constants.ZSTD_c_compressionLevel]: level } });
+}
+
+function decompressZstd(bytes: Uint8Array, maxBytes: number): Uint8Array {
+  const output = process.getBuiltinModule("node:zlib").zstdDecompressSync(bytes, zlibOptions(4, bytes, maxBytes));
+  // Deno returns what it has decoded of a truncated frame, but consumers would fail at such a batch.
+  if (!areFramesFinished(bytes)) throw new Error("unexpected end of file");
+  return output;
 }
 
 function loadOptional<M>(name: string): M | null {

@@ -14,7 +14,8 @@ const LOAD_AFTER_BYTES = 1 << 20;
 
 /**
  * Returns the CRC-32C functions. They begin with a table-based JavaScript implementation, so that a
- * start does not wait for the native module, and switch to that module if it is installed.
+ * start does not wait for the native module, and switch to that module if it is installed. Node's own
+ * `zlib.crc32c` is not used, because it is slower from 16 KiB on, and Bun and Deno lack it.
  */
 export function loadDigest(): Digest {
   let native: NativeCrc32 | null = null;

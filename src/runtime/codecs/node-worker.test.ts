@@ -15,7 +15,7 @@ import { OffsetMap } from "../../core/storage/compaction/offset-map.js";
 import { type CheckResult, checkBatches } from "../../core/storage/jobs/check-batches.js";
 import type { JobKind } from "../../core/storage/jobs/job-kind.js";
 import { DEFAULT_LOG_CONFIG } from "../../core/storage/log-config.js";
-import { loadCompression } from "./compression.js";
+import { NodeCompression } from "./compression.js";
 import { loadDigest } from "./digest.js";
 import { NodeWorker } from "./node-worker.js";
 
@@ -53,7 +53,7 @@ function check(worker: NodeWorker, records: Uint8Array, settings = SETTINGS): Pr
 }
 
 test("the worker thread returns the same results as the main thread, without blocking the event loop", async () => {
-  const ports = { digest: loadDigest(), compression: await loadCompression() };
+  const ports = { digest: loadDigest(), compression: new NodeCompression() };
   const worker = new NodeWorker();
   const value = new TextEncoder().encode('{"city":"Graz","country":"Austria"}\n'.repeat(300_000));
   const bytesOf = (codec: number) =>
@@ -90,7 +90,7 @@ test("the worker thread returns the same results as the main thread, without blo
 });
 
 test("compaction in the worker thread writes zstd from the first batch and uses a shared offset map", async () => {
-  const ports = { digest: loadDigest(), compression: await loadCompression() };
+  const ports = { digest: loadDigest(), compression: new NodeCompression() };
   const worker = new NodeWorker();
   const encoder = new TextEncoder();
   const records = Array.from({ length: 4000 }, (_, i) => ({

@@ -2,7 +2,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { WorkerJob } from "../../core/ports/index.js";
 import { runJob } from "../../core/storage/jobs/run-job.js";
 import { GarbageLimit } from "../process/garbage-limit.js";
-import { loadCompression } from "./compression.js";
+import { NodeCompression } from "./compression.js";
 import { loadDigest } from "./digest.js";
 import type { ThreadResponse } from "./node-worker.js";
 import { isOutOfMemory } from "./out-of-memory.js";
@@ -11,7 +11,7 @@ import { isOutOfMemory } from "./out-of-memory.js";
 
 const ports = {
   digest: loadDigest(),
-  compression: await loadCompression(),
+  compression: new NodeCompression(),
   allocate: (bytes: number) => new SharedArrayBuffer(bytes),
 };
 

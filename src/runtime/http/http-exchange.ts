@@ -1,6 +1,7 @@
 import type { Agent, IncomingMessage } from "node:http";
 import type { SecureContextOptions } from "node:tls";
 import { setTimeout, wallMs } from "../time/real-time.js";
+import { tunnelStatusOf } from "./proxy.js";
 
 /** Maximum total time to wait between the attempts of one request, in ms. */
 const MAX_RETRY_WAIT_MS = 10_000;
@@ -79,6 +80,8 @@ async function exchangeOnce(url: string, request: HttpRequest, options: Exchange
     return toResponse(response.status, await response.text(), response.headers.get("Retry-After") ?? "");
   } catch (error) {
     if (signal.aborted) return { reason: `no response within ${timeoutMs / 1000} s` };
+    const tunnelStatus = tunnelStatusOf(error);
+    if (tunnelStatus !== null) return toResponse(tunnelStatus, "", "");
     // `fetch` reports the reason only in the error's cause.
     const { code, message } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
     return { reason: code ?? message };

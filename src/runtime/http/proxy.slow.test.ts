@@ -2,23 +2,24 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { get } from "node:http";
 import { get as getSecurely } from "node:https";
+import { type AddressInfo, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { setDefaultCACertificates } from "node:tls";
 import { Worker } from "node:worker_threads";
 import { CertificateAuthority } from "../../cluster/security/certificates.js";
-import { proxyFor } from "./proxy.js";
+import { proxyFor, tunnelStatusOf } from "./proxy.js";
 
-/** A server with TLS behind two proxies, which set `answered` once they have passed on its first bytes. */
+/** A server with TLS behind two proxies: one opens tunnels, and the other uses TLS itself. */
 const SERVERS = `
 const { once } = require("node:events");
 const net = require("node:net");
-const { parentPort, workerData: { cert, key, answered } } = require("node:worker_threads");
+const { parentPort, workerData: { cert, key } } = require("node:worker_threads");
 const listen = (server) => once(server.listen(0, "127.0.0.1"), "listening").then(() => server.address().port);
 listen(require("node:https").createServer({ cert, key }, (_, response) => response.end("served"))).then(async (port) => {
   const relay = (client) => {
     const server = net.connect(port, "127.0.0.1");
     require("node:stream").pipeline(client, server, client, () => client.destroy());
-    server.once("data", () => (Atomics.store(answered, 0, 1), Atomics.notify(answered, 0)));
   };
   const tunnel = require("node:http").createServer().on("connect", (_, client) => {
     client.write("HTTP/1.1 200 OK\\r\\n\\r\\n");
@@ -31,21 +32,28 @@ for (const [name, url, send] of [
   ["the server behind a proxy", "https://server.localhost/", getSecurely],
   ["a proxy", "http://server.localhost/", get],
 ] as const) {
-  test(`a request succeeds if ${name} answers the TLS handshake before this process runs again`, async (context) => {
+  test(`a request succeeds if ${name} uses TLS`, async (context) => {
     const authority = new CertificateAuthority("test");
     const { certificate: cert, key } = authority.issue("server", ["server.localhost", "127.0.0.1"]);
-    const answered = new Int32Array(new SharedArrayBuffer(4));
-    const worker = new Worker(SERVERS, { eval: true, workerData: { cert, key, answered } });
+    const worker = new Worker(SERVERS, { eval: true, workerData: { cert, key } });
     context.after(() => worker.terminate());
     const [{ tunnel, secure }] = await once(worker, "message");
     const variables = { HTTPS_PROXY: `127.0.0.1:${tunnel}`, HTTP_PROXY: `https://127.0.0.1:${secure}` };
-    const trust = { ca: authority.certificate };
-    const agent = proxyFor(url, variables)?.createAgent({ keepAlive: false, ...trust });
-    const request = send(url, { agent, ...trust });
-    // By then the agent has begun the handshake, but has not given the connection to the request.
-    request.on("proxyConnect", () => queueMicrotask(() => Atomics.wait(answered, 0, 0, 60_000)));
-    const [response] = await once(request, "response");
+    setDefaultCACertificates([authority.certificate]);
+    const agent = proxyFor(url, variables)?.createAgent({ keepAlive: false });
+    const [response] = await once(send(url, { agent }), "response");
     assert.equal(await text(response), "served");
-    assert.equal(answered[0], 1);
   });
 }
+
+test("a rejected tunnel reports the proxy's status, and its connection is closed", async () => {
+  await using proxy = createServer().listen(0, "127.0.0.1");
+  await once(proxy, "listening");
+  const url = "https://server.localhost/";
+  const agent = proxyFor(url, { HTTPS_PROXY: `127.0.0.1:${(proxy.address() as AddressInfo).port}` })?.createAgent({});
+  const failed = once(getSecurely(url, { agent }), "error");
+  const [client] = await once(proxy, "connection");
+  client.once("data", () => client.write("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n"));
+  await once(client, "close");
+  assert.equal(tunnelStatusOf((await failed)[0]), 407);
+});

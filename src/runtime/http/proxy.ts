@@ -1,7 +1,5 @@
 import type { Agent, AgentOptions } from "node:http";
 import { BlockList, isIP } from "node:net";
-import { loadLibrary } from "../libraries/load-library.js";
-import { setImmediate } from "../time/real-time.js";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -35,29 +33,29 @@ export function proxyFor(address: string, environment: Environment): HttpProxy |
   return {
     name: `the proxy ${url.host} of ${name}`,
     createAgent(options) {
-      const { HttpProxyAgent, HttpsProxyAgent } = loadLibrary("proxy-agents");
-      return allowEarlyHandshake(isSecure ? new HttpsProxyAgent(url, options) : new HttpProxyAgent(url, options));
+      const { Agent } = process.getBuiltinModule(isSecure ? "node:https" : "node:http");
+      // NO_PROXY is not passed on, because Node matches neither ranges nor the subdomains of a bare domain.
+      return closeRejectedTunnels(new Agent({ ...options, proxyEnv: { HTTP_PROXY: url.href, HTTPS_PROXY: url.href } }));
     },
   };
 }
 
-/**
- * Node 26 drops a connection that has input before its request is sent, with "socket hang up", and exempts only sockets
- * that are still connecting. A proxy's agent hands over a connected socket, on which the server may have answered the
- * TLS handshake already. This exempts such a socket for its first request; the check still applies when it is reused.
- */
-function allowEarlyHandshake(agent: Agent): Agent {
+/** Node leaves the connection of a rejected tunnel open without a listener, so a later reset would end the process. */
+function closeRejectedTunnels(agent: Agent): Agent {
   const createConnection = agent.createConnection.bind(agent);
-  agent.createConnection = (...args) => {
-    const socket = createConnection(...args);
-    const handle = (socket as { _handle?: { hasPendingRead?: () => boolean } | null })._handle;
-    if (handle?.hasPendingRead !== undefined) {
-      handle.hasPendingRead = () => false;
-      setImmediate(() => delete handle.hasPendingRead);
-    }
-    return socket;
-  };
+  agent.createConnection = (options, callback) =>
+    createConnection(options, (error, socket) => {
+      // Deno passes no socket with an error.
+      if (tunnelStatusOf(error) !== null) socket?.destroy();
+      callback?.(error, socket);
+    });
   return agent;
+}
+
+/** Returns the status with which a proxy rejected a tunnel, or null if `error` has another cause. */
+export function tunnelStatusOf(error: unknown): number | null {
+  const { code, statusCode } = (error ?? {}) as { code?: string; statusCode?: number };
+  return code === "ERR_PROXY_TUNNEL" && statusCode ? statusCode : null;
 }
 
 /** As in curl, the name in lower case takes precedence. */

@@ -5,7 +5,6 @@ import { DISTRIBUTION } from "../distribution.js";
 interface Libraries {
   "aws-credentials": typeof import("./aws-credentials.js");
   openid: typeof import("./openid.js");
-  "proxy-agents": typeof import("./proxy-agents.js");
 }
 
 /** Returns a library, and loads it the first time. */

@@ -19,7 +19,7 @@ export function exposeTurns(watch: TurnWatch, into: Exposition): void {
   into.family(
     "holdfast_eventloop_long_turns_total",
     "counter",
-    "Event loop turns longer than 200 ms, by cause: work, pause (the process did not run) or unknown.",
+    "Event loop turns longer than 200 ms, by cause: work, or pause (the process did not run).",
   );
   for (const [cause, turns] of Object.entries(watch.longTurns)) into.sample(turns, { cause });
 }

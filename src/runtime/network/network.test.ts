@@ -12,7 +12,6 @@ import type {
 import { NodeClock } from "../time/clock.js";
 import { NodeLoop } from "../time/loop.js";
 import { NodeTimers } from "../time/timers.js";
-import { freeMemory } from "./free-memory.js";
 import { NodeNetwork, networkSettings } from "./network.js";
 
 const clock = new NodeClock();
@@ -448,10 +447,4 @@ test("network settings follow the configuration and default to a long backlog", 
   const set = { "socket.connection.setup.timeout.ms": "2000", "socket.listen.backlog.size": "50" };
   const settings = networkSettings(nodeConfigOf({ ...properties, ...set }));
   assert.deepEqual(settings, { connectTimeoutMs: 2000, backlog: 50, tlsBytes: 2 ** 27 });
-});
-
-test("freed memory is returned to the system immediately", () => {
-  const bytes = new Uint8Array(1_000_000);
-  freeMemory(bytes.buffer);
-  assert.equal(bytes.length, 0);
 });

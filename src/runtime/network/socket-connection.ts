@@ -15,7 +15,6 @@ import { remainingChunks } from "../disk/disk-file.js";
 import type { NodeLoop } from "../time/loop.js";
 import { AddressWatch } from "./address-watch.js";
 import { writeDirectly } from "./direct-write.js";
-import { freeMemory } from "./free-memory.js";
 import type { HostNames } from "./host-names.js";
 import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buffers.js";
 import { resetOnClose } from "./reset-on-close.js";
@@ -132,7 +131,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask, PacedW
   }
 
   free(bytes: Uint8Array): void {
-    freeMemory(bytes.buffer as ArrayBuffer);
+    // Garbage collection may take minutes to release the memory in a mostly idle process.
+    (bytes.buffer as ArrayBuffer).transfer(0);
   }
 
   end(): void {

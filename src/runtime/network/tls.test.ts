@@ -160,7 +160,7 @@ test("a listener reports each handshake as soon as the client connects, so that 
   const report = (name: string) => (detail: unknown) => void reports.emit("report", name, detail);
   /** Asserts that the next report has the given name, and returns its detail. */
   const next = async <T>(name: string): Promise<T> => {
-    const { value } = await reported.next();
+    const { value = [] } = await reported.next();
     assert.equal(value[0], name);
     return value[1];
   };

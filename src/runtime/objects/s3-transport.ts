@@ -2,7 +2,7 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { AwsV4Signer } from "aws4fetch";
 import type { S3Keys, S3Settings } from "../../core/config/s3-settings.js";
-import { proxyFor } from "../http/proxy.js";
+import { proxyFor, tunnelStatusOf } from "../http/proxy.js";
 import { performance, setTimeout, wallMs } from "../time/real-time.js";
 import { fetchCredentials } from "./s3-credential-sources.js";
 import { CredentialCache } from "./s3-credentials.js";
@@ -73,9 +73,6 @@ export class S3Transport {
       abandon = () => void (sent.writableFinished || sent.destroy());
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         sent.on("timeout", () => sent.destroy(new Error(`no response within ${SILENCE_MS} ms`)));
-        sent.on("proxyConnect", ({ statusCode }: { statusCode: number }) => {
-          if (this.isSecure && statusCode !== 200) reject(tunnelError(what, statusCode));
-        });
         sent.on("error", reject).on("response", resolve).end(body);
       });
       const status = response.statusCode ?? 0;
@@ -83,7 +80,9 @@ export class S3Transport {
       const text = String(await readAll(response, MAX_STATUS_BYTES, what));
       throw responseError(what, { method, key, status, headers: response.headers, body: text }, settings);
     } catch (error) {
-      throw error instanceof S3Error ? error : connectionError(what, error, settings);
+      if (error instanceof S3Error) throw error;
+      const tunnelStatus = tunnelStatusOf(error);
+      throw tunnelStatus === null ? connectionError(what, error, settings) : tunnelError(what, tunnelStatus);
     } finally {
       abandon();
     }

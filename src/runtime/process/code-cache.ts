@@ -10,8 +10,8 @@ const NEWLINE = 10;
 
 /**
  * A script whose compiled code is cached next to its file. That location is safe, because anyone who
- * can modify the cache can also modify the script. Node's own cache is not used, because it requires
- * Node 22.1 or later, and lacks the functions that V8 compiles on their first call.
+ * can modify the cache can also modify the script. Node's own cache is not used, because it lacks
+ * the functions that V8 compiles on their first call.
  */
 export class CachedScript {
   /** Whether the script runs from cached code. */
@@ -68,8 +68,8 @@ export class CachedScript {
 
 /**
  * Returns a string that identifies the Node executable; null if it has been deleted. Compiled code
- * refers to objects inside the executable. V8 checks only its own version, and crashes if the code
- * comes from another release of Node 20.
+ * refers to objects inside the executable. V8 checks only its own version, and may crash if the code
+ * comes from another release of Node.
  */
 function engineIdentity(): string | null {
   const file = statSync(process.execPath, { throwIfNoEntry: false });

@@ -8,7 +8,7 @@ const MAX_YOUNG_BYTES = 192 * MB;
 const CODE_SPACE = /^(code|trusted)_/;
 
 /**
- * Only a full collection calls the listeners, because V8 creates symbols in the old generation. On Node 26, an object
+ * Only a full collection calls the listeners, because V8 creates symbols in the old generation. An object
  * would go with the next minor collection. This is cheaper than observing all collections.
  */
 const collections = new FinalizationRegistry<() => void>((listener) => {

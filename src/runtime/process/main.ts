@@ -1,7 +1,6 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { createRequire, Module } from "node:module";
 import { fileURLToPath } from "node:url";
-import { nodeVersionProblem } from "../node-version.js";
 import { CachedScript } from "./code-cache.js";
 import type { ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
@@ -20,12 +19,8 @@ const BUNDLE = new URL("serve-node.cjs", import.meta.url);
  */
 export async function serve(options: ServeOptions): Promise<void> {
   await reportFailures(async () => {
-    // A supervisor starts brokers using the path of its own Node executable, which may since have
-    // been replaced by another version.
-    const problem = nodeVersionProblem();
-    if (problem !== null) throw new StartFailure(problem, ExitCode.failure);
     const { program, saveCode } = await load();
-    await program.serveNode(options, { saveCode, loadZstd: () => import("@hpcc-js/wasm-zstd") });
+    await program.serveNode(options, { saveCode });
   });
 }
 

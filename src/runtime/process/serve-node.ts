@@ -1,5 +1,4 @@
 import type { MemoryBudget } from "../../core/config/memory/budget.js";
-import { webAssemblyZstd } from "../codecs/zstd.js";
 import { setTimeout } from "../time/real-time.js";
 import { limitGarbage } from "./garbage-limit.js";
 import { NodeProcess, type ServeOptions } from "./node-process.js";
@@ -15,12 +14,10 @@ const FINISH_START_DELAY_MS = 1000;
 export interface EntryPoint {
   /** Saves the program's compiled code for the next start. */
   saveCode(): void;
-  loadZstd: typeof webAssemblyZstd.load;
 }
 
 /** Runs one node until it is stopped. */
-export async function serveNode(options: ServeOptions, { saveCode, loadZstd }: EntryPoint): Promise<void> {
-  webAssemblyZstd.load = loadZstd;
+export async function serveNode(options: ServeOptions, { saveCode }: EntryPoint): Promise<void> {
   await reportFailures(async () =>
     new NodeProcess(options, ({ memory }) =>
       setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode, memory),

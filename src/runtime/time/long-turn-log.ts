@@ -4,7 +4,6 @@ import type { LongTurn, LongTurnObserver, TurnCause } from "./turn-watch.js";
 const MESSAGES: Readonly<Record<TurnCause, string>> = {
   work: "A long event loop turn delayed other requests.",
   pause: "The process was paused because it was suspended or no CPU core was available.",
-  unknown: "An event loop turn took a long time, because of its own work or because the process was paused.",
 };
 
 /** Logs long event loop turns, with the work that caused them. */
@@ -19,7 +18,7 @@ export class LongTurnLog implements LongTurnObserver {
     this.logger.warn(MESSAGES[cause], {
       component: "loop",
       ms: Math.round(ms),
-      ...(cpuMs === null ? {} : { cpuMs: Math.round(cpuMs) }),
+      cpuMs: Math.round(cpuMs),
       ...(work === null ? {} : { work, workMs: Math.round(workMs), pieces }),
       ...(clientId === null ? {} : { clientId }),
     });

@@ -29,7 +29,6 @@ const TOLERANCE_MS = 10;
 export class NodeLoop implements Loop {
   readonly watch: TurnWatch;
   private readonly clock: MonotonicClock;
-  private readonly usage: LoopUsage;
   private tasks: TurnTask[] = [];
   private spareTasks: TurnTask[] = [];
   private flushes: TurnTask[] = [];
@@ -45,8 +44,7 @@ export class NodeLoop implements Loop {
 
   constructor(clock: MonotonicClock, usage: LoopUsage = new ThreadUsage()) {
     this.clock = clock;
-    this.usage = usage;
-    this.watch = new TurnWatch(clock, this.usage);
+    this.watch = new TurnWatch(clock, usage);
     this.onCheck = () => this.endTurn();
     this.lastProbeMs = clock.monotonicMs();
   }
@@ -89,10 +87,7 @@ export class NodeLoop implements Loop {
 
   /** Starts measuring stalls. With an `observer`, also measures the duration of each turn. */
   startProbe(observer: LongTurnObserver | null = null): void {
-    if (observer !== null) {
-      this.usage.open();
-      this.watch.start(observer);
-    }
+    if (observer !== null) this.watch.start(observer);
     this.scheduleProbe();
   }
 
@@ -113,7 +108,6 @@ export class NodeLoop implements Loop {
     if (this.probe !== null) clearTimeout(this.probe);
     this.probe = null;
     this.watch.stop();
-    this.usage.close();
   }
 
   private latenessMs(): number {

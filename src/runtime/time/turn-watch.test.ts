@@ -12,7 +12,7 @@ import { type LoopUsage, TurnWatch } from "./turn-watch.js";
 class ManualTime implements LoopUsage {
   nowMs = 1000;
   private busy = 0;
-  private cpu: number | null = 0;
+  private cpu = 0;
 
   monotonicMs(): number {
     return this.nowMs;
@@ -26,23 +26,15 @@ class ManualTime implements LoopUsage {
     return this.busy;
   }
 
-  cpuMs(): number | null {
+  cpuMs(): number {
     return this.cpu;
   }
-
-  open(): void {}
-
-  close(): void {}
 
   /** Keeps the loop busy for `ms`, of which `cpuMs` is CPU time. */
   spend(ms: number, cpuMs = ms): void {
     this.nowMs += ms;
     this.busy += ms;
-    if (this.cpu !== null) this.cpu += cpuMs;
-  }
-
-  hideCpu(): void {
-    this.cpu = null;
+    this.cpu += cpuMs;
   }
 }
 
@@ -130,7 +122,7 @@ test("pauses of an idle process and long turns of a busy process are each report
   assert.equal(lines.warnings.length, 2);
 });
 
-test("only long turns are logged, with an unknown cause if CPU time is unavailable", () => {
+test("only long turns are logged", () => {
   const { time, watch, lines, metrics } = startWatch();
   for (let i = 0; i < 10; i++) {
     time.spend(150);
@@ -138,11 +130,10 @@ test("only long turns are logged, with an unknown cause if CPU time is unavailab
   }
   assert.deepEqual(lines.warnings, []);
   assert.match(metrics(), /^holdfast_eventloop_turn_max_seconds 0\.15$/m);
-  time.hideCpu();
   time.spend(300);
   watch.endTurn();
   assert.equal(lines.warnings.length, 1);
-  assert.match(metrics(), /\{cause="unknown"\} 1$/m);
+  assert.match(metrics(), /\{cause="work"\} 1$/m);
 });
 
 test("the event loop measures requests, tasks and timers starting with its second turn", async () => {

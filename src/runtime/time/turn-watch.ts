@@ -17,27 +17,18 @@ export interface LoopUsage {
    * Returns the time that the event loop has spent working rather than waiting for events, in ms.
    */
   busyMs(): number;
-  /**
-   * Returns the CPU time of the event loop's thread in ms, or null if the system does not report
-   * it.
-   */
-  cpuMs(): number | null;
-  /** Called before the first call to `cpuMs`. */
-  open(): void;
-  close(): void;
+  /** Returns the CPU time of the event loop's thread, in ms. */
+  cpuMs(): number;
 }
 
-/**
- * Cause of a long turn: `work` if this process was busy, `pause` if its thread was stopped or had
- * no free core, or `unknown` if the system does not report CPU time.
- */
-export type TurnCause = "work" | "pause" | "unknown";
+/** Cause of a long turn: `work` if this process was busy, or `pause` if its thread was stopped or had no free core. */
+export type TurnCause = "work" | "pause";
 
 export interface LongTurn {
   readonly ms: number;
   readonly cause: TurnCause;
-  /** CPU time within the turn, in ms; null if the system does not report it. */
-  readonly cpuMs: number | null;
+  /** CPU time within the turn, in ms. */
+  readonly cpuMs: number;
   /** The longest piece of work in the turn, such as "request Metadata"; null if none was named. */
   readonly work: string | null;
   /**
@@ -65,7 +56,7 @@ export class TurnWatch {
   /** Highest CPU time of any turn, in ms. Turns shorter than 20 ms are not measured. */
   longestCpuMs = 0;
   /** Number of turns longer than `LONG_TURN_MS`, by cause. */
-  readonly longTurns: Record<TurnCause, number> = { work: 0, pause: 0, unknown: 0 };
+  readonly longTurns: Record<TurnCause, number> = { work: 0, pause: 0 };
   private observer: LongTurnObserver | null = null;
   private state: "off" | "starting" | "on" = "off";
   private readonly clock: MonotonicClock;
@@ -74,7 +65,7 @@ export class TurnWatch {
   private busyMsAtTurnEnd = 0;
   /** Busy time at the last probe. */
   private busyMsAtProbe = 0;
-  private cpuMsAtProbe: number | null = null;
+  private cpuMsAtProbe = 0;
   /** The current piece of work; null between turns. An object is reported by its class name. */
   private subject: string | object | null = null;
   private kind = "";
@@ -172,11 +163,11 @@ export class TurnWatch {
 
   private recordTurn(ms: number): void {
     const cpuMs = this.turnCpuMs(ms);
-    if (cpuMs !== null && cpuMs > this.longestCpuMs) this.longestCpuMs = cpuMs;
+    if (cpuMs > this.longestCpuMs) this.longestCpuMs = cpuMs;
     if (ms < LONG_TURN_MS) return;
     this.report({
       ms,
-      cause: cpuMs === null ? "unknown" : cpuMs * 2 >= ms ? "work" : "pause",
+      cause: cpuMs * 2 >= ms ? "work" : "pause",
       cpuMs,
       work: this.longestSubject === null ? null : describe(this.longestKind, this.longestSubject),
       clientId: this.longestClientId,
@@ -186,9 +177,8 @@ export class TurnWatch {
   }
 
   /** Returns the thread's CPU time since the last probe, minus what earlier turns may have used. */
-  private turnCpuMs(ms: number): number | null {
+  private turnCpuMs(ms: number): number {
     const cpuMs = this.usage.cpuMs();
-    if (cpuMs === null || this.cpuMsAtProbe === null) return null;
     const earlierMs = Math.max(0, this.busyMsAtTurnEnd - this.busyMsAtProbe);
     return Math.min(ms, Math.max(0, cpuMs - this.cpuMsAtProbe - earlierMs));
   }

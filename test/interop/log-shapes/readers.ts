@@ -2,7 +2,6 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import zlib from "node:zlib";
 import { kafkaJars } from "../../../src/cluster/engines/kafka.js";
 import { javaCommand, unlessJava } from "../../support/java-programs.js";
 import { repositoryRoot } from "../../support/repository.js";
@@ -73,7 +72,7 @@ export const CLIENTS: readonly Client[] = [
   { name: "kafkajs", skip: false, program: async () => ({ command: [process.execPath, NODE_READER, "kafkajs"] }) },
   {
     name: "platformatic",
-    skip: process.env.CI !== "true" && !("zstdDecompressSync" in zlib) && "@platformatic/kafka needs Node 22.22",
+    skip: false,
     program: async () => ({ command: [process.execPath, NODE_READER, await npmPackage("@platformatic/kafka@2.20.0")] }),
   },
 ];

@@ -1,6 +1,5 @@
 import crypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
-import { recordPorts } from "../../../src/admin/client/record-ports.js";
 import { SeededRandom } from "../../../src/core/base/random.js";
 import { requireErasure, requireRecovery } from "./calm.js";
 import { Failover } from "./failover.js";
@@ -37,8 +36,6 @@ export function commandFor(seed: number): string {
 
 /** Seeds must run one after the other. */
 export async function runSeed(seed: number, { kinds, loss, ...focus }: Focus = {}): Promise<Outcome> {
-  // Loading the codecs takes real time.
-  await recordPorts();
   const story: string[] = [];
   const restoreRandomness = seedRandomness(seed);
   const sites = new Sites(seed, { ...drawPlan(new SeededRandom(seed)), ...focus }, story);

@@ -30,7 +30,7 @@ def command() -> list[str]:
         node = str(Path(spec.origin).parent / ("node.exe" if os.name == "nt" else "bin/node"))
     found = shutil.which(node or "node")
     if found is None:
-        raise HoldfastError(f"{node or 'node'} was not found. Set HOLDFAST_NODE to the path of Node 20.19 or newer.")
+        raise HoldfastError(f"{node or 'node'} was not found. Set HOLDFAST_NODE to the path of Node 26 or newer.")
     return [found, str(Path(__file__).parent / "_runtime" / "bin" / "holdfast.js")]
 
 

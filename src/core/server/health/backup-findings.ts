@@ -1,6 +1,5 @@
 import { BACKUP_PLACE, NO_MOMENT, type PlaceReport, parsePlaceReport } from "../../base/backup-time.js";
 import { escapeControls } from "../../base/control-characters.js";
-import { groupBy } from "../../base/group-by.js";
 import type { NodeConfig } from "../../config/node-config.js";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
@@ -30,7 +29,7 @@ export function backupPlaces(config: NodeConfig, image: MetadataImage, nowMs: nu
   });
   // `run` covers the backups that `create` adds to its place, but not the reverse.
   const rank = ({ intervalMs, timeMs }: PlaceReport): number => (intervalMs > 0 ? Number.POSITIVE_INFINITY : timeMs);
-  const byPlace = groupBy(reports, ({ location }) => location);
+  const byPlace = Map.groupBy(reports, ({ location }) => location);
   const places: Omit<BackupPlace, "ageMs">[] = [...byPlace.values()].map((own) => ({
     ...own.reduce((best, each) => (rank(each) > rank(best) ? each : best)),
     names: own.map(({ name }) => name).sort(),

@@ -398,21 +398,6 @@ test("a worker thread compacts large batches with the same result as the main th
   assert.deepEqual([...new Set(onWorker.ports.worker.kinds)], ["collect keys", "filter batches"]);
 });
 
-test("zstd batches are compacted in a worker thread, because the main thread may lack the codec", () => {
-  const compression = {
-    supports: () => true,
-    compress: (_codec: number, bytes: Uint8Array) => bytes,
-    decompress: (_codec: number, bytes: Uint8Array) => bytes,
-  };
-  const ports = new TestPorts(undefined, compression);
-  const opened = openLog(COMPACT, STORAGE, ports);
-  append(opened, "a=1 b=1", { codec: 4 });
-  append(opened, "a=2", { codec: 4 });
-  clean(opened);
-  assert.equal(contents(opened), "1:b=1 2:a=2");
-  assert.ok(ports.worker.kinds.includes("filter batches"));
-});
-
 test("a codec that runs out of memory causes retriable failures in appends, lookups and compaction", () => {
   let hasMemory = true;
   const compression = {

@@ -11,7 +11,6 @@ import type {
 import {
   baseOffset,
   batchBytes,
-  codecOf,
   decrementSequence,
   isControl,
   isTransactional,
@@ -53,8 +52,6 @@ export interface CompactionResult {
   segmentsBefore: number;
   segmentsAfter: number;
 }
-
-const ZSTD = 4;
 
 /**
  * Cleans a log once. It first reads the keys of the dirty range, then rewrites the segments group
@@ -272,9 +269,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     }
     const isDiscardable = this.transactions.onBatch(bytes, at, cursor, (this.cleaned as Segment).transactionIndex);
     found.push({ at, isDiscardable, mustKeepEmpty: this.mustKeepEmpty(bytes, at) });
-    // zstd batches always go to the worker thread. If Node has no built-in zstd, this thread may
-    // not have loaded a compressor, and would write the records uncompressed.
-    this.load += codecOf(bytes, at) === ZSTD ? Number.POSITIVE_INFINITY : estimateBatchLoad(bytes, at, true);
+    this.load += estimateBatchLoad(bytes, at, true);
     return true;
   }
 

@@ -34,7 +34,7 @@ final class Installation {
       if (!Files.isDirectory(folder)) unpack("/holdfast-runtime/" + platform + ".zip", folder, node);
       // Apart from Node, the runtime of any platform works everywhere.
       boolean isOwn = platform.equals(platform());
-      if (!isOwn) Cluster.warn("Holdfast has no runtime jar for " + platform() + ", so it needs Node on the PATH.");
+      if (!isOwn) Cluster.warn("Holdfast has no runtime jar for " + platform() + ", so it needs Node 26 on the PATH.");
       return List.of(isOwn ? folder.resolve(node).toString() : "node", folder.resolve("bin/holdfast.js").toString(), "control");
     } catch (IOException error) {
       throw new HoldfastException("FAILED", "Holdfast could not be unpacked into " + cache() + ": " + error
