@@ -103,7 +103,7 @@ install_tools() {
 set_up() {
   install_tools
   step "install, check types and build" node scripts/run.mjs prepare &&
-    step "download Apache Kafka and the clients" node dist/test/support/download-tools.js "${stages[@]}"
+    step "download Apache Kafka and the clients" node test/support/download-tools.ts "${stages[@]}"
 }
 
 # Names the failed steps, prints the counts and exits.

@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import type { Build } from "../test/support/commit-build.js";
-import type { BenchArguments } from "./arguments.js";
-import type { Contender } from "./measure.js";
+import type { Build } from "../test/support/commit-build.ts";
+import type { BenchArguments } from "./arguments.ts";
+import type { Contender } from "./measure.ts";
 
 type Figures = Record<string, number>;
 
@@ -41,7 +41,7 @@ export async function measureBuild(
   const args = ["--rows", row, "--engines", "holdfast", "--rounds", "1", "--json", ...sizes];
   const { code, output, errors } = await runForOutput(
     process.execPath,
-    [join("dist", "bench", "main.js"), ...args],
+    [join("scripts", "run.mjs"), "bench", ...args],
     build,
   );
   if (code === 2 && errors.includes(`there is no row ${row}`)) return {};

@@ -1,4 +1,4 @@
-import type { EngineName } from "../src/cluster/engine.js";
+import type { EngineName } from "../src/cluster/engine.ts";
 
 export interface BenchArguments {
   /**

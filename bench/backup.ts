@@ -3,12 +3,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { recordPorts } from "../src/admin/client/record-ports.js";
-import { RecordSender } from "../src/admin/records/record-sender.js";
-import { makeTopic, withAdmin } from "../test/support/cluster.js";
-import { MAIN } from "../test/support/main-process.js";
-import { residentMegabytes } from "../test/support/resident-memory.js";
-import { onCluster, PARTITIONS, RECORD_BYTES } from "./instruments.js";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { RecordSender } from "../src/admin/records/record-sender.ts";
+import { makeTopic, withAdmin } from "../test/support/cluster.ts";
+import { MAIN } from "../test/support/main-process.ts";
+import { residentMegabytes } from "../test/support/resident-memory.ts";
+import { onCluster, PARTITIONS, RECORD_BYTES } from "./instruments.ts";
 
 const TOTAL_BYTES = 2 * 1024 ** 3;
 const RECORDS_PER_BATCH = 250;

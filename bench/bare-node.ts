@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { median } from "../test/support/statistics.js";
+import { median } from "../test/support/statistics.ts";
 
 /**
  * Environment of the processes whose start is timed. Extra CA certificates would make `node -e 0`

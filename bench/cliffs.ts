@@ -1,15 +1,15 @@
 // Operations whose cost could grow faster than their work, each on one broker.
 import { randomUUID } from "node:crypto";
-import { BrokerLink } from "../src/admin/client/broker-link.js";
-import { coordinatorOf } from "../src/admin/groups/groups.js";
-import { pause } from "../src/admin/readiness.js";
-import type { EngineName } from "../src/cluster/engine.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { Apis } from "../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../src/core/protocol/errors.js";
-import { batchOf } from "../src/core/storage/testing/batches.js";
-import { until, untilInSync, withAdmin } from "../test/support/cluster.js";
-import { cpuSeconds, onCluster, produceAcknowledged, RECORD_BYTES, runPerformanceTest } from "./instruments.js";
+import { BrokerLink } from "../src/admin/client/broker-link.ts";
+import { coordinatorOf } from "../src/admin/groups/groups.ts";
+import { pause } from "../src/admin/readiness.ts";
+import type { EngineName } from "../src/cluster/engine.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { Apis } from "../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../src/core/protocol/errors.ts";
+import { batchOf } from "../src/core/storage/testing/batches.ts";
+import { until, untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { cpuSeconds, onCluster, produceAcknowledged, RECORD_BYTES, runPerformanceTest } from "./instruments.ts";
 
 type Figures = Record<string, number>;
 

@@ -1,6 +1,6 @@
-import type { EngineName } from "../src/cluster/engine.js";
-import { Stage } from "../test/browser/browser.js";
-import { framesPerSecond, longestFrame } from "./console-frames.js";
+import type { EngineName } from "../src/cluster/engine.ts";
+import { Stage } from "../test/browser/browser.ts";
+import { framesPerSecond, longestFrame } from "./console-frames.ts";
 
 const FAULTS = ["Kill broker 1", "Cut off broker 3", "Start broker 1", "Connect broker 3", "Crash Ben"];
 const FAULT_INTERVAL_MS = 2000;

@@ -1,5 +1,5 @@
 import type { Page } from "playwright-core";
-import type { Stage } from "../test/browser/browser.js";
+import type { Stage } from "../test/browser/browser.ts";
 
 // Measures how long a console page is unresponsive.
 

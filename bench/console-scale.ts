@@ -1,14 +1,14 @@
 import type { Page } from "playwright-core";
-import { recordPorts } from "../src/admin/client/record-ports.js";
-import { RecordSender } from "../src/admin/records/record-sender.js";
-import { topicFigures } from "../src/admin/topics/topic-figures.js";
-import { createTopic } from "../src/admin/topics/topics.js";
-import type { EngineName } from "../src/cluster/engine.js";
-import { formatTimestampInput } from "../src/console/moment.js";
-import { Stage } from "../test/browser/browser.js";
-import { makeTopic, until, withAdmin } from "../test/support/cluster.js";
-import { longestFrame, longestTask, scroll, searchAndScroll, shownAt, watchFrames } from "./console-frames.js";
-import { noteTurnsOf } from "./longest-turns.js";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { RecordSender } from "../src/admin/records/record-sender.ts";
+import { topicFigures } from "../src/admin/topics/topic-figures.ts";
+import { createTopic } from "../src/admin/topics/topics.ts";
+import type { EngineName } from "../src/cluster/engine.ts";
+import { formatTimestampInput } from "../src/console/moment.ts";
+import { Stage } from "../test/browser/browser.ts";
+import { makeTopic, until, withAdmin } from "../test/support/cluster.ts";
+import { longestFrame, longestTask, scroll, searchAndScroll, shownAt, watchFrames } from "./console-frames.ts";
+import { noteTurnsOf } from "./longest-turns.ts";
 
 const TOPICS = 10_000;
 const CONCURRENT_CREATIONS = 50;

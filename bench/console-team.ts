@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { EngineName } from "../src/cluster/engine.js";
-import { formatProperties } from "../src/core/config/properties.js";
-import { Holdfast } from "../src/index.js";
-import { startMain } from "../test/support/main-process.js";
-import { residentMegabytes } from "../test/support/resident-memory.js";
-import { PASSWORD, signIn } from "../test/support/team-cluster.js";
+import type { EngineName } from "../src/cluster/engine.ts";
+import { formatProperties } from "../src/core/config/properties.ts";
+import { Holdfast } from "../src/index.ts";
+import { startMain } from "../test/support/main-process.ts";
+import { residentMegabytes } from "../test/support/resident-memory.ts";
+import { PASSWORD, signIn } from "../test/support/team-cluster.ts";
 
 const PEOPLE = Array.from({ length: 20 }, (_, at) => `person-${at}`);
 const TOPICS = Array.from({ length: 300 }, (_, at) => `topic-${at}`);

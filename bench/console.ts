@@ -1,15 +1,15 @@
 import { loadavg } from "node:os";
 import type { Page } from "playwright-core";
-import { recordPorts } from "../src/admin/client/record-ports.js";
-import { commitOffsets } from "../src/admin/groups/groups.js";
-import { RecordSender } from "../src/admin/records/record-sender.js";
-import { createTopic } from "../src/admin/topics/topics.js";
-import type { EngineName } from "../src/cluster/engine.js";
-import { Stage, scriptsOf } from "../test/browser/browser.js";
-import { until, untilInSync, withAdmin } from "../test/support/cluster.js";
-import { median } from "../test/support/statistics.js";
-import { longestFrame, longestFreezeIn, watchFrames } from "./console-frames.js";
-import { noteTurnsOf } from "./longest-turns.js";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { commitOffsets } from "../src/admin/groups/groups.ts";
+import { RecordSender } from "../src/admin/records/record-sender.ts";
+import { createTopic } from "../src/admin/topics/topics.ts";
+import type { EngineName } from "../src/cluster/engine.ts";
+import { Stage, scriptsOf } from "../test/browser/browser.ts";
+import { until, untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { median } from "../test/support/statistics.ts";
+import { longestFrame, longestFreezeIn, watchFrames } from "./console-frames.ts";
+import { noteTurnsOf } from "./longest-turns.ts";
 
 const LOADS = 12;
 const TOPICS = 1000;

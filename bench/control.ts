@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { LIBRARY, runProgram, WATCH_EVENT_LOOP } from "./in-process.js";
+import { LIBRARY, runProgram, WATCH_EVENT_LOOP } from "./in-process.ts";
 
 const COMMAND = fileURLToPath(new URL("cli.js", LIBRARY));
 

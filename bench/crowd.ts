@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
-import { alterConfigs } from "../src/admin/configs.js";
-import { pause } from "../src/admin/readiness.js";
-import { describeTopics } from "../src/admin/topics/topics.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { performance } from "../src/runtime/time/real-time.js";
-import { makeTopic, until, withAdmin } from "../test/support/cluster.js";
-import { residentMegabytes } from "../test/support/resident-memory.js";
-import { type Client, fillTopic, startFranz } from "./warm/clients.js";
+import { alterConfigs } from "../src/admin/configs.ts";
+import { pause } from "../src/admin/readiness.ts";
+import { describeTopics } from "../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { performance } from "../src/runtime/time/real-time.ts";
+import { makeTopic, until, withAdmin } from "../test/support/cluster.ts";
+import { residentMegabytes } from "../test/support/resident-memory.ts";
+import { type Client, fillTopic, startFranz } from "./warm/clients.ts";
 
 /** The consumers replay the first topic. warm/client/crowd.go derives the names of the other two. */
 const [OLD, LARGE, TABLE] = ["crowd", "crowd-large", "crowd-table"];

@@ -1,10 +1,10 @@
-import { clusterStatus } from "../src/admin/status.js";
-import type { EngineName } from "../src/cluster/engine.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { untilInSync, withAdmin } from "../test/support/cluster.js";
-import { Workload } from "../test/support/workload.js";
-import { makeTopic, PARTITIONS, RECORD_BYTES, runPerformanceTest } from "./instruments.js";
-import { silenceGapMs } from "./silence.js";
+import { clusterStatus } from "../src/admin/status.ts";
+import type { EngineName } from "../src/cluster/engine.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { Workload } from "../test/support/workload.ts";
+import { makeTopic, PARTITIONS, RECORD_BYTES, runPerformanceTest } from "./instruments.ts";
+import { silenceGapMs } from "./silence.ts";
 
 /** Records per second during the failover test: one record per partition every 10 ms. */
 const FAILOVER_RATE = 1200;

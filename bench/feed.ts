@@ -1,17 +1,18 @@
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { loadavg } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import { Admin } from "../src/admin/admin.js";
-import { recordPorts } from "../src/admin/client/record-ports.js";
-import { pause } from "../src/admin/readiness.js";
-import { RecordSender } from "../src/admin/records/record-sender.js";
-import { createTopic } from "../src/admin/topics/topics.js";
-import { DEFAULT_OPTIONS, type LocalCluster } from "../src/cluster/local-cluster.js";
-import { untilInSync, withAdmin } from "../test/support/cluster.js";
-import { meanWithConfidence } from "../test/support/statistics.js";
-import { PARTITIONS } from "./instruments.js";
-import { noteTurnsOf } from "./longest-turns.js";
+import { pathToFileURL } from "node:url";
+import { Admin } from "../src/admin/admin.ts";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { pause } from "../src/admin/readiness.ts";
+import { RecordSender } from "../src/admin/records/record-sender.ts";
+import { createTopic } from "../src/admin/topics/topics.ts";
+import { DEFAULT_OPTIONS, type LocalCluster } from "../src/cluster/local-cluster.ts";
+import { untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { repositoryRoot } from "../test/support/repository.ts";
+import { meanWithConfidence } from "../test/support/statistics.ts";
+import { PARTITIONS } from "./instruments.ts";
+import { noteTurnsOf } from "./longest-turns.ts";
 
 const ROUNDS = 20;
 const RECORD_BYTES = 1000;
@@ -172,16 +173,13 @@ function cpuNs(cluster: LocalCluster): number {
  * Copies the build and patches the broker program so that SIGUSR2 toggles the subscriber checks.
  */
 async function programWithSwitch(): Promise<{ start: typeof LocalCluster.start; remove(): void }> {
-  const dist = fileURLToPath(new URL("..", import.meta.url));
-  const copyRoot = join(dist, "with-switch");
-  rmSync(copyRoot, { recursive: true, force: true });
-  // The copy needs a folder named `dist`, because the built files find each other through that
-  // name.
-  const copy = join(copyRoot, "dist");
-  for (const each of ["src", "program", "core.tsbuildinfo", "node.tsbuildinfo"])
-    cpSync(join(dist, each), join(copy, each), { recursive: true, preserveTimestamps: true });
+  const copy = join(repositoryRoot(), "dist", "with-switch");
+  rmSync(copy, { recursive: true, force: true });
+  // The sources find the program next to them.
+  for (const each of ["src", "dist/program", "dist/libraries"])
+    cpSync(join(repositoryRoot(), each), join(copy, each), { recursive: true });
   let checks = 0;
-  const program = join(copy, "program");
+  const program = join(copy, "dist", "program");
   for (const name of readdirSync(program, { encoding: "utf8", recursive: true })) {
     if (!name.endsWith(".cjs")) continue;
     const file = join(program, name);
@@ -194,10 +192,10 @@ async function programWithSwitch(): Promise<{ start: typeof LocalCluster.start; 
   }
   if (checks < 10) throw new Error(`found only ${checks} checks for a subscriber in the program; build it first`);
   const { LocalCluster: PatchedCluster } = (await import(
-    pathToFileURL(join(copy, "src/cluster/local-cluster.js")).href
-  )) as typeof import("../src/cluster/local-cluster.js");
+    pathToFileURL(join(copy, "src/cluster/local-cluster.ts")).href
+  )) as typeof import("../src/cluster/local-cluster.ts");
   return {
     start: (options, observer) => PatchedCluster.start(options, observer),
-    remove: () => rmSync(copyRoot, { recursive: true, force: true }),
+    remove: () => rmSync(copy, { recursive: true, force: true }),
   };
 }

@@ -1,7 +1,7 @@
 import { mkdirSync, openSync, writeSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { loadDigest } from "../src/runtime/codecs/digest.js";
+import { loadDigest } from "../src/runtime/codecs/digest.ts";
 
 /** Task of one of the processes that `floor.ts` starts. */
 export interface FloorTask {

@@ -4,11 +4,11 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { FloorTask } from "./floor-process.js";
-import { Feed } from "./replay/feed.js";
-import { framesOf, type Load, type Target } from "./replay/load.js";
+import type { FloorTask } from "./floor-process.ts";
+import { Feed } from "./replay/feed.ts";
+import { framesOf, type Load, type Target } from "./replay/load.ts";
 
-const PROGRAM = fileURLToPath(new URL("floor-process.js", import.meta.url));
+const PROGRAM = fileURLToPath(new URL("floor-process.ts", import.meta.url));
 const RESPONSE_BYTES = 60;
 
 /**

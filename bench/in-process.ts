@@ -3,11 +3,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { median } from "../test/support/statistics.js";
-import { inTurnsWithBareNode, START_ENVIRONMENT } from "./bare-node.js";
-import { noteTurn } from "./longest-turns.js";
+import { median } from "../test/support/statistics.ts";
+import { inTurnsWithBareNode, START_ENVIRONMENT } from "./bare-node.ts";
+import { noteTurn } from "./longest-turns.ts";
 
-export const LIBRARY = new URL("../lib/index.js", import.meta.url).href;
+export const LIBRARY = new URL("../dist/lib/index.js", import.meta.url).href;
 
 /**
  * Code that measures event loop turns. It is part of each measured program, because the brokers run
@@ -30,7 +30,7 @@ const STARTS_PROGRAM = `${WATCH_EVENT_LOOP}
   const starts = [];
   for (let i = 0; i <= 10; i++) {
     const [begin, usage] = [performance.now(), process.cpuUsage()];
-    globalThis.library ??= await import(${JSON.stringify(new URL("../../esm/index.js", import.meta.url))});
+    globalThis.library ??= await import(${JSON.stringify(new URL("../esm/index.js", import.meta.url))});
     const cluster = await library.Holdfast.start();
     const { user, system } = process.cpuUsage(usage);
     starts.push({ ms: performance.now() - begin, cpuSeconds: (user + system) / 1e6 });

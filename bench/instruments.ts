@@ -1,19 +1,19 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { BrokerLink } from "../src/admin/client/broker-link.js";
-import { produceBatch, rejectionReason } from "../src/admin/records/produce-batch.js";
-import { createTopic } from "../src/admin/topics/topics.js";
-import type { EngineName } from "../src/cluster/engine.js";
-import type { LocalCluster, LocalClusterOptions } from "../src/cluster/local-cluster.js";
-import { clientPropertiesPath } from "../src/cluster/security/cluster-security.js";
-import { nameOf, type TopicPartition } from "../src/core/base/topic-partition.js";
-import { ErrorCode } from "../src/core/protocol/errors.js";
-import { untilInSync, withAdmin } from "../test/support/cluster.js";
-import { THIS_TREE } from "../test/support/commit-build.js";
-import { kafkaTool } from "../test/support/java.js";
-import { noteTurnsOf } from "./longest-turns.js";
+import type { BrokerLink } from "../src/admin/client/broker-link.ts";
+import { produceBatch, rejectionReason } from "../src/admin/records/produce-batch.ts";
+import { createTopic } from "../src/admin/topics/topics.ts";
+import type { EngineName } from "../src/cluster/engine.ts";
+import type { LocalCluster, LocalClusterOptions } from "../src/cluster/local-cluster.ts";
+import { clientPropertiesPath } from "../src/cluster/security/cluster-security.ts";
+import { nameOf, type TopicPartition } from "../src/core/base/topic-partition.ts";
+import { ErrorCode } from "../src/core/protocol/errors.ts";
+import { untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { THIS_TREE } from "../test/support/commit-build.ts";
+import { kafkaTool } from "../test/support/java.ts";
+import { noteTurnsOf } from "./longest-turns.ts";
 
 export const PARTITIONS = 12;
 export const RECORD_BYTES = 1000;
@@ -28,8 +28,11 @@ const LATENCY_FIRST_SECONDS = 5;
 
 /** Starts a cluster, by default of three brokers, with the build in `root`. */
 export async function startClusterOf(root: string, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {
-  const { DEFAULT_OPTIONS, LocalCluster }: typeof import("../src/cluster/local-cluster.js") = await import(
-    pathToFileURL(join(root, "dist", "src", "cluster", "local-cluster.js")).href
+  // The sources of the last release cannot run without its compiler.
+  const isCompiled = existsSync(join(root, "tsconfig.product.json"));
+  const module = join(root, isCompiled ? "dist/src/cluster/local-cluster.js" : "src/cluster/local-cluster.ts");
+  const { DEFAULT_OPTIONS, LocalCluster }: typeof import("../src/cluster/local-cluster.ts") = await import(
+    pathToFileURL(module).href
   );
   return LocalCluster.start({ ...DEFAULT_OPTIONS, anyPort: true, consolePort: null, ...options });
 }

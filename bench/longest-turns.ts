@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
 
 /** Longest turn of the brokers' event loops, in ms. */
 export interface LongestTurn {

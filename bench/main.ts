@@ -1,13 +1,13 @@
-import type { EngineName } from "../src/cluster/engine.js";
-import { messageOf } from "../src/runtime/failure.js";
-import { buildCommit, THIS_TREE } from "../test/support/commit-build.js";
-import { buildContenders, measureBuild } from "./against.js";
-import { type BenchArguments, parseArguments, USAGE } from "./arguments.js";
-import { takeLongestTurn } from "./longest-turns.js";
-import { type Contender, measureRows, turnFigures } from "./measure.js";
-import { writeReport } from "./report.js";
-import { ROWS } from "./rows/all.js";
-import { stopWarmClusters } from "./warm/clusters.js";
+import type { EngineName } from "../src/cluster/engine.ts";
+import { messageOf } from "../src/runtime/failure.ts";
+import { buildCommit, THIS_TREE } from "../test/support/commit-build.ts";
+import { buildContenders, measureBuild } from "./against.ts";
+import { type BenchArguments, parseArguments, USAGE } from "./arguments.ts";
+import { takeLongestTurn } from "./longest-turns.ts";
+import { type Contender, measureRows, turnFigures } from "./measure.ts";
+import { writeReport } from "./report.ts";
+import { ROWS } from "./rows/all.ts";
+import { stopWarmClusters } from "./warm/clusters.ts";
 
 /**
  * Runs `npm run bench`. Within each round, the contenders take turns, so that other load on the

@@ -1,7 +1,7 @@
-import { messageOf } from "../src/runtime/failure.js";
-import { median } from "../test/support/statistics.js";
-import { failureText, formatNumber, type Measurements, type RowFailure } from "./report.js";
-import type { Row } from "./rows/row.js";
+import { messageOf } from "../src/runtime/failure.ts";
+import { median } from "../test/support/statistics.ts";
+import { failureText, formatNumber, type Measurements, type RowFailure } from "./report.ts";
+import type { Row } from "./rows/row.ts";
 
 /** One side of a comparison: an engine, or the build of a commit. */
 export interface Contender {

@@ -1,14 +1,14 @@
 import { randomUUID } from "node:crypto";
-import { BrokerLink, type ResponseOf } from "../src/admin/client/broker-link.js";
-import { alterConfigs } from "../src/admin/configs.js";
-import { coordinatorOf } from "../src/admin/groups/groups.js";
-import { pause } from "../src/admin/readiness.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { Apis } from "../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../src/core/protocol/errors.js";
-import { until, withAdmin } from "../test/support/cluster.js";
-import { median } from "../test/support/statistics.js";
-import { makeTopic } from "./instruments.js";
+import { BrokerLink, type ResponseOf } from "../src/admin/client/broker-link.ts";
+import { alterConfigs } from "../src/admin/configs.ts";
+import { coordinatorOf } from "../src/admin/groups/groups.ts";
+import { pause } from "../src/admin/readiness.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { Apis } from "../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../src/core/protocol/errors.ts";
+import { until, withAdmin } from "../test/support/cluster.ts";
+import { median } from "../test/support/statistics.ts";
+import { makeTopic } from "./instruments.ts";
 
 const TOPIC = "shared";
 const MEMBERS = 100;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Agent, get } from "node:http";
-import { brokerRegistryUrls } from "../src/cluster/registry/registry-port.js";
-import { askRegistry, registerSchema } from "../test/support/registry-requests.js";
-import { median } from "../test/support/statistics.js";
-import { onCluster } from "./instruments.js";
+import { brokerRegistryUrls } from "../src/cluster/registry/registry-port.ts";
+import { askRegistry, registerSchema } from "../test/support/registry-requests.ts";
+import { median } from "../test/support/statistics.ts";
+import { onCluster } from "./instruments.ts";
 
 const SCHEMAS = 10_000;
 const LOOKED_UP_SCHEMAS = 100;

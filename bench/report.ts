@@ -1,5 +1,5 @@
-import { table } from "../src/cli/output/output.js";
-import { ExitCode } from "../src/runtime/failure.js";
+import { table } from "../src/cli/output/output.ts";
+import { ExitCode } from "../src/runtime/failure.ts";
 
 export interface ReportLine {
   readonly figure: string;

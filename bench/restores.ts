@@ -1,4 +1,4 @@
-import { LIBRARY, runProgram, WATCH_EVENT_LOOP } from "./in-process.js";
+import { LIBRARY, runProgram, WATCH_EVENT_LOOP } from "./in-process.ts";
 
 /**
  * Program that runs 100 tests on a seeded cluster of three brokers. Each test restores the cluster,

@@ -1,12 +1,12 @@
-import { BrokerLink } from "../src/admin/client/broker-link.js";
-import { pause } from "../src/admin/readiness.js";
-import { clusterStatus } from "../src/admin/status.js";
-import { describeTopics } from "../src/admin/topics/topics.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { withAdmin } from "../test/support/cluster.js";
-import { residentMegabytes } from "../test/support/resident-memory.js";
-import { median } from "../test/support/statistics.js";
-import { cpuSeconds, makeTopic } from "./instruments.js";
+import { BrokerLink } from "../src/admin/client/broker-link.ts";
+import { pause } from "../src/admin/readiness.ts";
+import { clusterStatus } from "../src/admin/status.ts";
+import { describeTopics } from "../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { withAdmin } from "../test/support/cluster.ts";
+import { residentMegabytes } from "../test/support/resident-memory.ts";
+import { median } from "../test/support/statistics.ts";
+import { cpuSeconds, makeTopic } from "./instruments.ts";
 
 const FIRST_PARTITIONS = 2000;
 const MORE_PARTITIONS = 8000;

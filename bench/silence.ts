@@ -1,10 +1,10 @@
-import { pause } from "../src/admin/readiness.js";
-import { clusterStatus } from "../src/admin/status.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { createNodePorts } from "../src/runtime/process/ports.js";
-import { leaderOf, withAdmin } from "../test/support/cluster.js";
-import { SteadyLoad } from "../test/support/steady-load.js";
-import { PARTITIONS } from "./instruments.js";
+import { pause } from "../src/admin/readiness.ts";
+import { clusterStatus } from "../src/admin/status.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { createNodePorts } from "../src/runtime/process/ports.ts";
+import { leaderOf, withAdmin } from "../test/support/cluster.ts";
+import { SteadyLoad } from "../test/support/steady-load.ts";
+import { PARTITIONS } from "./instruments.ts";
 
 const WARM_MS = 3000;
 /** Duration of the fault, in ms. It exceeds the default `broker.session.timeout.ms`. */

@@ -1,4 +1,4 @@
-import { productionParts, runBatch } from "../src/sim/index.js";
+import { productionParts, runBatch } from "../src/sim/index.ts";
 
 const SEEDS = 100;
 

@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { pause } from "../src/admin/readiness.js";
-import type { EngineName } from "../src/cluster/engine.js";
-import { DEFAULT_OPTIONS } from "../src/cluster/local-cluster.js";
-import { meanWithConfidence, median } from "../test/support/statistics.js";
-import { inTurnsWithBareNode, START_ENVIRONMENT } from "./bare-node.js";
-import { cpuSeconds } from "./instruments.js";
-import { noteTurnsAt } from "./longest-turns.js";
+import { pause } from "../src/admin/readiness.ts";
+import type { EngineName } from "../src/cluster/engine.ts";
+import { DEFAULT_OPTIONS } from "../src/cluster/local-cluster.ts";
+import { meanWithConfidence, median } from "../test/support/statistics.ts";
+import { inTurnsWithBareNode, START_ENVIRONMENT } from "./bare-node.ts";
+import { cpuSeconds } from "./instruments.ts";
+import { noteTurnsAt } from "./longest-turns.ts";
 
 const STARTS = 7;
 const REGISTRY_PAIRS = 24;
@@ -58,7 +58,7 @@ interface Startup {
 }
 
 async function timeStartup(engine: EngineName, more: string[], stayMs = 0): Promise<Startup> {
-  const main = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
+  const main = fileURLToPath(new URL("../bin/holdfast.js", import.meta.url));
   const begin = performance.now();
   const child = spawn(process.execPath, [main, "up", "--json", "--any-port", "--engine", engine, ...more], {
     env: START_ENVIRONMENT,

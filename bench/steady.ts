@@ -1,14 +1,14 @@
-import type { BrokerLink } from "../src/admin/client/broker-link.js";
-import { recordPorts } from "../src/admin/client/record-ports.js";
-import { pause } from "../src/admin/readiness.js";
-import { createTopic } from "../src/admin/topics/topics.js";
-import type { EngineName } from "../src/cluster/engine.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { buildBatch } from "../src/core/protocol/records/builder.js";
-import { performance } from "../src/runtime/time/real-time.js";
-import { untilInSync, withAdmin } from "../test/support/cluster.js";
-import { quantile } from "../test/support/statistics.js";
-import { onCluster, produceAcknowledged, RECORD_BYTES } from "./instruments.js";
+import type { BrokerLink } from "../src/admin/client/broker-link.ts";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { pause } from "../src/admin/readiness.ts";
+import { createTopic } from "../src/admin/topics/topics.ts";
+import type { EngineName } from "../src/cluster/engine.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { buildBatch } from "../src/core/protocol/records/builder.ts";
+import { performance } from "../src/runtime/time/real-time.ts";
+import { untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { quantile } from "../test/support/statistics.ts";
+import { onCluster, produceAcknowledged, RECORD_BYTES } from "./instruments.ts";
 
 /**
  * Batches per second (21 MB/s), which is about half of what three brokers on two cores can process

@@ -3,25 +3,25 @@
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { BrokerLink } from "../src/admin/client/broker-link.js";
-import { listOffsets } from "../src/admin/records/partition-offsets.js";
-import { createTopic } from "../src/admin/topics/topics.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { crc32c } from "../src/core/base/crc32c.js";
-import { Apis } from "../src/core/protocol/apis.js";
+import type { BrokerLink } from "../src/admin/client/broker-link.ts";
+import { listOffsets } from "../src/admin/records/partition-offsets.ts";
+import { createTopic } from "../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { crc32c } from "../src/core/base/crc32c.ts";
+import { Apis } from "../src/core/protocol/apis.ts";
 import {
   ATTRIBUTES_AT,
   baseOffset,
   CRC_AT,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../src/core/protocol/records/batch.js";
-import { offsetName } from "../src/core/storage/files/file-names.js";
-import { batchOfBytes } from "../src/core/storage/testing/batches.js";
-import { until, untilInSync, withAdmin } from "../test/support/cluster.js";
-import { residentMegabytes } from "../test/support/resident-memory.js";
-import { onCluster } from "./instruments.js";
-import { turnIn } from "./longest-turns.js";
+} from "../src/core/protocol/records/batch.ts";
+import { offsetName } from "../src/core/storage/files/file-names.ts";
+import { batchOfBytes } from "../src/core/storage/testing/batches.ts";
+import { until, untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { residentMegabytes } from "../test/support/resident-memory.ts";
+import { onCluster } from "./instruments.ts";
+import { turnIn } from "./longest-turns.ts";
 
 const TOPIC = "large";
 const PARTITIONS = 500;

@@ -1,11 +1,11 @@
-import { startMoves } from "../src/admin/reassignments/execution.js";
-import { waitForMoves } from "../src/admin/reassignments/progress.js";
-import { produceBatch } from "../src/admin/records/produce-batch.js";
-import { createTopic, describeTopics } from "../src/admin/topics/topics.js";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { buildBatch } from "../src/core/protocol/records/builder.js";
-import { until, untilInSync, withAdmin } from "../test/support/cluster.js";
-import { PARTITIONS, produceAcknowledged, RECORD_BYTES } from "./instruments.js";
+import { startMoves } from "../src/admin/reassignments/execution.ts";
+import { waitForMoves } from "../src/admin/reassignments/progress.ts";
+import { produceBatch } from "../src/admin/records/produce-batch.ts";
+import { createTopic, describeTopics } from "../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { buildBatch } from "../src/core/protocol/records/builder.ts";
+import { until, untilInSync, withAdmin } from "../test/support/cluster.ts";
+import { PARTITIONS, produceAcknowledged, RECORD_BYTES } from "./instruments.ts";
 
 const RATE = 10 * 2 ** 20;
 const SECONDS = 30;

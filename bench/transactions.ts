@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { repositoryRoot } from "../test/support/repository.js";
-import { pythonClients, pythonPath } from "../test/support/tools.js";
-import { cpuSeconds, makeTopic, PARTITIONS, runToolAtFullSpeed } from "./instruments.js";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { repositoryRoot } from "../test/support/repository.ts";
+import { pythonClients, pythonPath } from "../test/support/tools.ts";
+import { cpuSeconds, makeTopic, PARTITIONS, runToolAtFullSpeed } from "./instruments.ts";
 
 const TOPIC = "transactions";
 /**

@@ -1,7 +1,7 @@
-import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { leaderOf } from "../test/support/cluster.js";
-import { openGreedyReaders } from "../test/support/greedy-readers.js";
-import { ackLatency, makeTopic, PARTITIONS, runPerformanceTest } from "./instruments.js";
+import type { LocalCluster } from "../src/cluster/local-cluster.ts";
+import { leaderOf } from "../test/support/cluster.ts";
+import { openGreedyReaders } from "../test/support/greedy-readers.ts";
+import { ackLatency, makeTopic, PARTITIONS, runPerformanceTest } from "./instruments.ts";
 
 const IDLE_READERS = 60;
 const LARGE_RECORDS = 60;

@@ -1,9 +1,9 @@
 import { parseArgs } from "node:util";
-import type { EngineName } from "../src/cluster/engine.js";
-import { LIBRARY_NAMES, type LibraryName } from "./clients/libraries.js";
-import { LINK_CONTROLS, LINK_FAULTS } from "./faults/links.js";
-import { CONTROL, FAULTS, QUIET, type Scenario, SHIPPED, selectScenarios } from "./scenarios.js";
-import { SITE_NAMES, type SiteName } from "./sites/site.js";
+import type { EngineName } from "../src/cluster/engine.ts";
+import { LIBRARY_NAMES, type LibraryName } from "./clients/libraries.ts";
+import { LINK_CONTROLS, LINK_FAULTS } from "./faults/links.ts";
+import { CONTROL, FAULTS, QUIET, type Scenario, SHIPPED, selectScenarios } from "./scenarios.ts";
+import { SITE_NAMES, type SiteName } from "./sites/site.ts";
 
 /** Longest soak. The history stays in memory until it is checked. */
 const MAX_MINUTES = 180;

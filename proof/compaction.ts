@@ -1,7 +1,7 @@
-import { recordPorts } from "../src/admin/client/record-ports.js";
-import { RecordReader } from "../src/admin/records/record-reader.js";
-import type { LibraryName } from "./clients/libraries.js";
-import type { Testbed } from "./testbed.js";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { RecordReader } from "../src/admin/records/record-reader.ts";
+import type { LibraryName } from "./clients/libraries.ts";
+import type { Testbed } from "./testbed.ts";
 
 /** The topic whose records each overwrite a draft, if the load sends drafts. */
 export const COMPACTED_TOPIC: LibraryName = "librdkafka";

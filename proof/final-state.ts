@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Admin } from "../src/admin/admin.js";
-import { recordPorts } from "../src/admin/client/record-ports.js";
-import { committedOffsets } from "../src/admin/groups/groups.js";
-import type { Isolation } from "../src/admin/records/isolation.js";
-import { LATEST, offsetsAt } from "../src/admin/records/partition-offsets.js";
-import { RecordReader } from "../src/admin/records/record-reader.js";
-import type { Library } from "./clients/libraries.js";
-import { DRAFT } from "./clients/load.js";
-import type { FinalLog, History, LogRecord } from "./history.js";
-import { describePartitions, ledBy, placeReplicas } from "./replicas.js";
-import type { Testbed } from "./testbed.js";
+import type { Admin } from "../src/admin/admin.ts";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { committedOffsets } from "../src/admin/groups/groups.ts";
+import type { Isolation } from "../src/admin/records/isolation.ts";
+import { LATEST, offsetsAt } from "../src/admin/records/partition-offsets.ts";
+import { RecordReader } from "../src/admin/records/record-reader.ts";
+import type { Library } from "./clients/libraries.ts";
+import { DRAFT } from "./clients/load.ts";
+import type { FinalLog, History, LogRecord } from "./history.ts";
+import { describePartitions, ledBy, placeReplicas } from "./replicas.ts";
+import type { Testbed } from "./testbed.ts";
 
 function workingLibraries({ load }: Testbed): Library[] {
   return load.libraries.filter(({ name }) => !load.crashed.has(name));

@@ -1,14 +1,14 @@
 import { constants } from "node:os";
-import { Starter } from "../src/cli/launch/starter.js";
-import { messageOf } from "../src/runtime/failure.js";
-import { HELP, type ProofArguments, parseArguments } from "./arguments.js";
-import { type Experiment, experimentOf, runExperiment } from "./experiment.js";
-import { makePlan, type Plan } from "./plan.js";
-import { formatFailure, formatReport, type Report } from "./report.js";
-import type { Result } from "./result.js";
-import { enterIsolation, runIsolated } from "./sites/isolation.js";
-import { Soak } from "./soak/soak.js";
-import { VolumeRounds } from "./volumes/volume-rounds.js";
+import { Starter } from "../src/cli/launch/starter.ts";
+import { messageOf } from "../src/runtime/failure.ts";
+import { HELP, type ProofArguments, parseArguments } from "./arguments.ts";
+import { type Experiment, experimentOf, runExperiment } from "./experiment.ts";
+import { makePlan, type Plan } from "./plan.ts";
+import { formatFailure, formatReport, type Report } from "./report.ts";
+import type { Result } from "./result.ts";
+import { enterIsolation, runIsolated } from "./sites/isolation.ts";
+import { Soak } from "./soak/soak.ts";
+import { VolumeRounds } from "./volumes/volume-rounds.ts";
 
 /** Runs `npm run proof`, and returns the exit code. */
 async function main(words: readonly string[]): Promise<number> {

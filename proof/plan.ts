@@ -1,22 +1,22 @@
 import { spawnSync } from "node:child_process";
-import { loadEngine } from "../src/cluster/engine.js";
-import { messageOf } from "../src/runtime/failure.js";
-import { buildCommit } from "../test/support/commit-build.js";
-import { chooseKafkaJvm } from "../test/support/kafka-jvm.js";
-import { repositoryRoot } from "../test/support/repository.js";
-import { tinyDisk } from "../test/support/tiny-disk.js";
-import { pythonSkipReason } from "../test/support/tools.js";
-import type { ProofArguments } from "./arguments.js";
-import { LIBRARY_NAMES, type Library, loadLibrary } from "./clients/libraries.js";
-import { hasHelm } from "./configs/chart.js";
-import type { Need } from "./faults/fault.js";
-import type { Scenario } from "./scenarios.js";
-import { namespaceProblem } from "./sites/isolation.js";
-import type { SiteName } from "./sites/site.js";
-import { SPARED, suitsSoak } from "./soak/soak.js";
-import type { Setup } from "./testbed.js";
-import { FILE_SYSTEMS, type FileSystem, Volume } from "./volumes/volume.js";
-import { hasPrometheus } from "./watch/prometheus.js";
+import { loadEngine } from "../src/cluster/engine.ts";
+import { messageOf } from "../src/runtime/failure.ts";
+import { buildCommit } from "../test/support/commit-build.ts";
+import { chooseKafkaJvm } from "../test/support/kafka-jvm.ts";
+import { repositoryRoot } from "../test/support/repository.ts";
+import { tinyDisk } from "../test/support/tiny-disk.ts";
+import { pythonSkipReason } from "../test/support/tools.ts";
+import type { ProofArguments } from "./arguments.ts";
+import { LIBRARY_NAMES, type Library, loadLibrary } from "./clients/libraries.ts";
+import { hasHelm } from "./configs/chart.ts";
+import type { Need } from "./faults/fault.ts";
+import type { Scenario } from "./scenarios.ts";
+import { namespaceProblem } from "./sites/isolation.ts";
+import type { SiteName } from "./sites/site.ts";
+import { SPARED, suitsSoak } from "./soak/soak.ts";
+import type { Setup } from "./testbed.ts";
+import { FILE_SYSTEMS, type FileSystem, Volume } from "./volumes/volume.ts";
+import { hasPrometheus } from "./watch/prometheus.ts";
 
 /** Scenarios or clients that cannot run. */
 export interface Skipped {

@@ -1,11 +1,11 @@
-import { type Admin, findController } from "../src/admin/admin.js";
-import { isInSync, waitOnEveryBroker } from "../src/admin/every-broker.js";
-import type { PartitionReport } from "../src/admin/reports.js";
-import { electLeaders } from "../src/admin/topics/elections.js";
-import { reassign } from "../src/admin/topics/reassignments.js";
-import { describeTopics } from "../src/admin/topics/topics.js";
-import { Apis } from "../src/core/protocol/apis.js";
-import { BROKER_IDS, type Testbed } from "./testbed.js";
+import { type Admin, findController } from "../src/admin/admin.ts";
+import { isInSync, waitOnEveryBroker } from "../src/admin/every-broker.ts";
+import type { PartitionReport } from "../src/admin/reports.ts";
+import { electLeaders } from "../src/admin/topics/elections.ts";
+import { reassign } from "../src/admin/topics/reassignments.ts";
+import { describeTopics } from "../src/admin/topics/topics.ts";
+import { Apis } from "../src/core/protocol/apis.ts";
+import { BROKER_IDS, type Testbed } from "./testbed.ts";
 
 export async function describePartitions(
   admin: Admin,

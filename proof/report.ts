@@ -1,9 +1,9 @@
-import type { EngineName } from "../src/cluster/engine.js";
-import type { Skipped } from "./plan.js";
-import type { Result } from "./result.js";
-import type { SiteName } from "./sites/site.js";
-import type { Sample } from "./soak/resources.js";
-import { type SoakFigures, SPARED } from "./soak/soak.js";
+import type { EngineName } from "../src/cluster/engine.ts";
+import type { Skipped } from "./plan.ts";
+import type { Result } from "./result.ts";
+import type { SiteName } from "./sites/site.ts";
+import type { Sample } from "./soak/resources.ts";
+import { type SoakFigures, SPARED } from "./soak/soak.ts";
 
 const MAX_SAMPLE_ROWS = 12;
 /** Time within which two nodes should accept writes again when the network of the third fails, in ms. */

@@ -1,7 +1,7 @@
-import type { Anomaly, AnomalyKind } from "./checker/anomaly.js";
-import { longestStallMs } from "./clients/progress.js";
-import type { Event } from "./history.js";
-import { INJECTOR } from "./round.js";
+import type { Anomaly, AnomalyKind } from "./checker/anomaly.ts";
+import { longestStallMs } from "./clients/progress.ts";
+import type { Event } from "./history.ts";
+import { INJECTOR } from "./round.ts";
 
 const EXAMPLES_PER_KIND = 3;
 

@@ -1,12 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { commitOffsets } from "../src/admin/groups/groups.js";
-import type { SeededRandom } from "../src/core/base/random.js";
-import { acknowledgedSends, missingProgress } from "./clients/progress.js";
-import type { Fault, Injection } from "./faults/fault.js";
-import type { Event } from "./history.js";
-import { spreadLeaders, untilInSync, untilOutOfSync } from "./replicas.js";
-import type { Testbed } from "./testbed.js";
-import type { Signs } from "./watch/signs.js";
+import { commitOffsets } from "../src/admin/groups/groups.ts";
+import type { SeededRandom } from "../src/core/base/random.ts";
+import { acknowledgedSends, missingProgress } from "./clients/progress.ts";
+import type { Fault, Injection } from "./faults/fault.ts";
+import type { Event } from "./history.ts";
+import { spreadLeaders, untilInSync, untilOutOfSync } from "./replicas.ts";
+import type { Testbed } from "./testbed.ts";
+import type { Signs } from "./watch/signs.ts";
 
 /** Duration of a fault that leaves no quorum, in ms. */
 const OUTAGE_MS = 2_000;

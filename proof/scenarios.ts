@@ -1,22 +1,22 @@
-import { SeededRandom } from "../src/core/base/random.js";
-import { chartConfig } from "./configs/chart.js";
-import { guideConfig } from "./configs/guide.js";
-import { imageConfig } from "./configs/image.js";
-import { CLIENT_FAULTS } from "./faults/clients.js";
-import { CLOCK_FAULTS } from "./faults/clocks.js";
-import { COLD_RESTART } from "./faults/cold-restart.js";
-import { DISK_FAULTS } from "./faults/disks.js";
-import type { Fault } from "./faults/fault.js";
-import { GRAY_DISK_FAULTS } from "./faults/gray-disks.js";
-import { LINK_CONTROLS, LINK_FAULTS } from "./faults/links.js";
-import { NETWORK_FAULTS, PARTITIONS } from "./faults/network.js";
-import { OPERATIONS } from "./faults/operations.js";
-import { POWER_LOSS, PROCESS_FAULTS } from "./faults/processes.js";
-import { RETENTION_FAULTS } from "./faults/retention.js";
-import { onRole, ROLES } from "./faults/roles.js";
-import { SATURATION } from "./faults/saturation.js";
-import { STORAGE_FAULTS } from "./faults/storage.js";
-import type { Configuration } from "./testbed.js";
+import { SeededRandom } from "../src/core/base/random.ts";
+import { chartConfig } from "./configs/chart.ts";
+import { guideConfig } from "./configs/guide.ts";
+import { imageConfig } from "./configs/image.ts";
+import { CLIENT_FAULTS } from "./faults/clients.ts";
+import { CLOCK_FAULTS } from "./faults/clocks.ts";
+import { COLD_RESTART } from "./faults/cold-restart.ts";
+import { DISK_FAULTS } from "./faults/disks.ts";
+import type { Fault } from "./faults/fault.ts";
+import { GRAY_DISK_FAULTS } from "./faults/gray-disks.ts";
+import { LINK_CONTROLS, LINK_FAULTS } from "./faults/links.ts";
+import { NETWORK_FAULTS, PARTITIONS } from "./faults/network.ts";
+import { OPERATIONS } from "./faults/operations.ts";
+import { POWER_LOSS, PROCESS_FAULTS } from "./faults/processes.ts";
+import { RETENTION_FAULTS } from "./faults/retention.ts";
+import { onRole, ROLES } from "./faults/roles.ts";
+import { SATURATION } from "./faults/saturation.ts";
+import { STORAGE_FAULTS } from "./faults/storage.ts";
+import type { Configuration } from "./testbed.ts";
 
 /** A row of the report: one fault, or two that overlap. */
 export interface Scenario {

@@ -1,21 +1,20 @@
 // Builds the products that are wanted and outdated. Writes to standard error only if there is something to build.
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
-import { bundle, bundleProgram } from "./bundle.mjs";
+import { bundle, bundleProgram, EXPORTED_MODULES } from "./bundle.mjs";
 import { bundleLibraries } from "./bundle-libraries.mjs";
+import { writeCommonJsTypes } from "./commonjs.mjs";
 import { compress } from "./compress.mjs";
 import { endChild, isInterrupted, onInterruption } from "./interruption.mjs";
 import { completePageNotices } from "./notices.mjs";
 import { buildTabWorker } from "./tab-worker.mjs";
+import { writeTypes } from "./types.mjs";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** The files in which `tsc -b` records what it has written. */
-const BUILD_INFOS = ["core", "node", "tests"].map((name) => join(root, "dist", `${name}.tsbuildinfo`));
-const COMPILED = ["src", "test", "bench", "proof"];
 const WEB = join(root, "src", "console", "web");
 const IN_WEB_FOLDER = /^src[\\/](console|learn)[\\/]web[\\/]/;
 const TEST = /\.test\.ts$/;
@@ -23,78 +22,80 @@ const TEST = /\.test\.ts$/;
 const COMPILER_ENVIRONMENT = { GOGC: "400", GOMEMLIMIT: "2GiB" };
 
 /**
- * The products of the build. Each is current if its `outputs` exist in dist, and the files that it `reads` have not
- * changed. `make` may return more files that it has read.
+ * The products of the build, each after those that it `needs`. Each is current if its `outputs` exist in dist, and the
+ * files that it `reads` have not changed. `make` may return more files that it has read.
  */
 const PRODUCTS = {
-  modules: { outputs: ["src/cli/main.js", "src/index.js"], reads: isCompiled, make: compile },
+  libraries: { outputs: ["libraries"], folders: ["libraries"], reads: isLibrary, make: () => bundleLibraries(root) },
   program: {
     outputs: ["program/main.cjs", "program/serve-node.cjs"],
     folders: ["program"],
+    needs: ["libraries"],
     reads: isBuildScript,
     make: () => bundleProgram(root),
   },
   bundles: {
     outputs: ["lib/cli.js", "lib/index.js", "cjs/index.cjs"],
-    folders: ["lib", "cjs", "types"],
+    folders: ["lib", "cjs"],
+    needs: ["program"],
     reads: isBundled,
-    make: (scope) => bundle(root, { withTypes: scope === "all" }),
+    make: () => bundle(root),
   },
   tab: { outputs: ["tab/releases"], folders: ["tab"], reads: isBundled, make: buildTab },
   pages: { outputs: ["web/index.html"], folders: ["web"], reads: (path) => IN_WEB_FOLDER.test(path), make: buildPages },
+  declarations: {
+    outputs: ["declarations/src/index.d.ts"],
+    reads: isBundled,
+    make: () => tsc("Checking the product's types", "tsconfig.node.json"),
+  },
+  types: {
+    outputs: ["types/index.d.ts", "cjs/index.d.cts"],
+    folders: ["types"],
+    needs: ["declarations", "bundles"],
+    reads: isBundled,
+    make: buildTypes,
+  },
+  "test-types": { needs: ["declarations"], reads: isCompiled, make: () => tsc("Checking the tests' types", ".") },
   // Pages may import types from anywhere in `src`.
-  "page-types": { reads: isProductSource, make: () => tsc("Checking the console's pages", ["-b", WEB]) },
+  "page-types": { reads: isProductSource, make: () => tsc("Checking the pages' types", WEB) },
 };
 export const ALL_PRODUCTS = Object.keys(PRODUCTS);
+/** The products that a running Holdfast uses. */
+export const RUNNING_PRODUCTS = ["bundles", "tab", "pages"];
 
 /**
- * Brings the modules and the `wanted` products up to date. Deletes the other products if they are outdated, so that
- * nothing can run them. The scope "product" leaves out the tests, the type checks and the declarations.
+ * Brings the `wanted` products up to date. Deletes the other products if they are outdated, so that nothing can run
+ * them.
  *
  * @param {readonly string[]} wanted
- * @param {"product" | "all"} scope
  */
-export async function build(wanted = ALL_PRODUCTS, scope = "all") {
+export async function build(wanted = ALL_PRODUCTS) {
+  if (wanted.length === 0) return;
+  mkdirSync(join(root, "dist"), { recursive: true });
   const states = fileStates();
-  // The library and the command line start the broker's program.
-  const needed = ["modules", ...wanted, ...(wanted.includes("bundles") ? ["program"] : [])];
-  const update = (name) => updateProduct(name, needed.includes(name), scope, states);
-  // tsc does not notice if its output files were deleted, so in that case everything is compiled again.
-  if (!exist([...PRODUCTS.modules.outputs, ...(scope === "all" ? COMPILED : [])]))
-    for (const path of [stampOf("modules"), ...BUILD_INFOS]) rmSync(path, { force: true });
-  const updateServer = async () => {
-    await update("modules");
-    await bundleLibraries(root);
-    await update("program");
-    await update("bundles");
-    markProgramAsCurrent();
-    await update("tab");
-  };
-  await Promise.all([updateServer(), update("pages"), scope === "all" && update("page-types")]);
-}
-
-/**
- * Returns the scope of the build for `npm start`. Once `tsc -b` has run, it must do all compiling,
- * because it would not notice that another run has replaced its output.
- */
-export function scopeOfStart() {
-  return BUILD_INFOS.some((path) => existsSync(path)) ? "all" : "product";
+  const needed = new Set(wanted);
+  for (const name of needed) for (const each of PRODUCTS[name].needs ?? []) needed.add(each);
+  const updates = new Map();
+  for (const [name, { needs = [] }] of Object.entries(PRODUCTS)) {
+    const update = () => updateProduct(name, needed.has(name), states);
+    updates.set(name, Promise.all(needs.map((each) => updates.get(each))).then(update));
+  }
+  await Promise.all(updates.values());
 }
 
 /** A product's stamp has the digest of its inputs, followed by the files that `make` returned. */
-async function updateProduct(name, isWanted, scope, states) {
+async function updateProduct(name, isWanted, states) {
   const { outputs = [], folders = [], reads, make } = PRODUCTS[name];
   const stampFor = (listed = []) => {
     const more = new Set(listed.filter((path) => states.has(path)));
     const inputs = [...states].filter(([path]) => dirname(path) === "." || reads(path) || more.has(path));
-    const variant = name === "modules" || name === "bundles" ? scope : "";
-    return [digest([variant, ...inputs.map(([, state]) => state)]), ...more].join("\n");
+    return [digest(inputs.map(([, state]) => state)), ...more].join("\n");
   };
   const stamp = readStamp(stampOf(name));
   if (exist(outputs) && stamp === stampFor(stamp.split("\n"))) return;
   rmSync(stampOf(name), { force: true });
   for (const folder of folders) rmSync(join(root, "dist", folder), { recursive: true, force: true });
-  if (isWanted) writeFileSync(stampOf(name), stampFor(await make(scope)));
+  if (isWanted) writeFileSync(stampOf(name), stampFor(await make()));
 }
 
 function stampOf(name) {
@@ -121,18 +122,13 @@ function isBuildScript(path) {
   return /^scripts[\\/][\w-]+\.mjs$/.test(path);
 }
 
-async function compile(scope) {
-  // Each thread has its own type checker, which pays off only if much has to be checked.
-  const threads = BUILD_INFOS.every((path) => existsSync(path)) ? ["--singleThreaded"] : [];
-  await tsc("Building", scope === "all" ? ["-b", ...threads] : ["-p", "tsconfig.product.json"]);
-  deleteOrphans(join(root, "dist"));
+function isLibrary(path) {
+  return /^src.runtime.libraries./.test(path) || isBuildScript(path);
 }
 
-/** `brokerProgram` ignores a bundle that is older than tsc's last run, even if that run changed nothing. */
-function markProgramAsCurrent() {
-  const program = join(root, "dist", "program", "main.cjs");
-  if (existsSync(program) && BUILD_INFOS.some((path) => changedMs(path) > changedMs(program)))
-    utimesSync(program, new Date(), new Date());
+async function buildTypes() {
+  writeTypes(root, Object.values(EXPORTED_MODULES));
+  await writeCommonJsTypes(root, EXPORTED_MODULES);
 }
 
 /** Returns when a file was last changed, in ms since 1970; 0 if it does not exist. */
@@ -167,13 +163,9 @@ async function buildPages() {
   return [...modules];
 }
 
-function tsc(title, args) {
-  return step(
-    title,
-    process.execPath,
-    [join(root, "node_modules", "typescript", "bin", "tsc"), ...args],
-    COMPILER_ENVIRONMENT,
-  );
+function tsc(title, project) {
+  const program = join(root, "node_modules", "typescript", "bin", "tsc");
+  return step(title, process.execPath, [program, "--build", project], COMPILER_ENVIRONMENT);
 }
 
 /** Returns the text of a stamp; "" if there is none. */
@@ -186,7 +178,9 @@ function fileStates() {
   // Manifests count by their contents, because npm rewrites them even if nothing has changed.
   const manifests = readdirSync(root).filter((name) => /^(tsconfig|package).*\.json$/.test(name));
   const states = new Map(manifests.map((name) => [name, readFileSync(join(root, name), "utf8")]));
-  const paths = [...COMPILED, "docs", "scripts"].flatMap((folder) => collect(join(root, folder), /^[^.]/));
+  const paths = ["src", "test", "bench", "proof", "docs", "scripts"].flatMap((folder) =>
+    collect(join(root, folder), /^[^.]/),
+  );
   for (const path of paths.sort()) {
     const name = path.slice(root.length + 1);
     const { mtimeMs, size } = statSync(path);
@@ -195,28 +189,12 @@ function fileStates() {
   return states;
 }
 
-/**
- * Deletes compiled files whose source no longer exists, because the test runner would still run
- * them.
- */
-function deleteOrphans(dist) {
-  const outputs = [];
-  for (const folder of COMPILED) collect(join(dist, folder), /\.js$/, outputs);
-  for (const path of outputs) {
-    const source = join(root, relative(dist, path)).replace(/\.js$/, "");
-    if (existsSync(`${source}.ts`) || existsSync(`${source}.tsx`)) continue;
-    for (const suffix of [".js", ".js.map", ".d.ts"]) rmSync(path.replace(/\.js$/, suffix), { force: true });
-  }
-}
-
-export function collect(folder, pattern, found = []) {
-  if (!existsSync(folder)) return found;
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) collect(path, pattern, found);
-    else if (pattern.test(entry.name)) found.push(path);
-  }
-  return found;
+/** Returns the paths of the files below `folder` whose names match. */
+export function collect(folder, pattern) {
+  const entries = readdirSync(folder, { recursive: true, withFileTypes: true });
+  return entries
+    .filter((each) => !each.isDirectory() && pattern.test(each.name))
+    .map((each) => join(each.parentPath, each.name));
 }
 
 export function digest(parts) {

@@ -1,21 +1,14 @@
 // Bundles each file in src/runtime/libraries with its packages; see docs/decisions/0052-verify-uploads-and-name-credentials.md.
-import { createHash } from "node:crypto";
-import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { completeNotices } from "./notices.mjs";
 
 const LIBRARIES = ["aws-credentials", "openid"];
 
-/** Writes dist/libraries, unless it is current. It changes only with the packages, so most builds skip it. */
+/** Writes dist/libraries. */
 export async function bundleLibraries(root) {
   const folder = join(root, "dist", "libraries");
-  const stamp = join(root, "dist", ".holdfast-libraries");
   const sourceOf = (name) => join(root, "src", "runtime", "libraries", `${name}.ts`);
-  const inputs = [fileURLToPath(import.meta.url), join(root, "package-lock.json"), ...LIBRARIES.map(sourceOf)];
-  const wanted = inputs.reduce((hash, path) => hash.update(readFileSync(path)), createHash("sha256")).digest("hex");
-  if (existsSync(folder) && existsSync(stamp) && readFileSync(stamp, "utf8") === wanted) return;
-  for (const path of [stamp, folder]) rmSync(path, { recursive: true, force: true });
   const { build } = await import("vite");
   const bundle = (name) =>
     build({
@@ -44,7 +37,6 @@ export async function bundleLibraries(root) {
   await Promise.all(LIBRARIES.map(bundle));
   for (const name of LIBRARIES) completeNotices(join(folder, `${name}-licenses.md`));
   copyLockAddon(root, folder);
-  writeFileSync(stamp, wanted);
 }
 
 /** See docs/decisions/0072-lock-directories-in-the-kernel.md. */

@@ -1,14 +1,13 @@
-// Bundles the modules that tsc wrote; see docs/decisions/0007-bundle-the-broker-into-one-file.md.
-import { existsSync, readFileSync } from "node:fs";
+// Bundles the sources; see docs/decisions/0007-bundle-the-broker-into-one-file.md.
 import { join, relative } from "node:path";
 import { chunkGroups, programGroups } from "./chunks.mjs";
 import { writeCommonJs } from "./commonjs.mjs";
 import { withConstants } from "./constants.mjs";
 import { completeNotices } from "./notices.mjs";
-import { writeTypes } from "./types.mjs";
+import { viteOptions } from "./vite-options.mjs";
 
 /** The package's exports: file names in dist/lib, mapped to the modules that they bundle. */
-export const ENTRIES = {
+export const EXPORTED_MODULES = {
   index: "index",
   vitest: "embedded/vitest",
   jest: "embedded/jest",
@@ -20,7 +19,7 @@ export const ENTRIES = {
 
 /** All files in dist/lib that other code loads by name. */
 const LIB_ENTRIES = {
-  ...ENTRIES,
+  ...EXPORTED_MODULES,
   cli: "cli/main",
   "cluster-host": "embedded/switching/cluster-host",
   "kafka-tools": "cli/kafka-tools/main",
@@ -36,35 +35,33 @@ const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jo
 
 /** Bundles the program that runs a broker. Returns its sources. @type {(root: string) => Promise<string[]>} */
 export async function bundleProgram(root) {
-  const compiled = (name) => join(root, "dist", "src", `${name}.js`);
+  const source = (name) => join(root, "src", `${name}.ts`);
   process.stderr.write("Bundling the broker …\n");
   const modules = [];
   const write = async (input, options) => modules.push(...(await writeBundle(root, "program", input, options)));
   // The entry point only loads the program. The program is a CommonJS file, because Node
   // can cache the compiled code of scripts but not of modules. The entry point is CommonJS too, so
   // that a broker does not start Node's ES module loader.
-  const entry = { main: compiled("runtime/process/main") };
-  await write(entry, { format: "cjs", external: [/\/serve-node\.js$/] });
-  const program = { "serve-node": compiled("runtime/process/serve-node") };
+  const entry = { main: source("runtime/process/main") };
+  await write(entry, { format: "cjs", external: [/\/serve-node\.ts$/] });
+  const program = { "serve-node": source("runtime/process/serve-node") };
   await write(program, { replaces: false, format: "cjs", groups: programGroups(root) });
   // The worker has its own bundle, because code that it shares with the broker's program would
   // otherwise end up in a third file.
-  await write({ "worker-thread": compiled("runtime/codecs/worker-thread") }, { replaces: false });
-  return modules.map((path) => relative(join(root, "dist"), path).replace(/\.js$/, ".ts"));
+  await write({ "worker-thread": source("runtime/codecs/worker-thread") }, { replaces: false });
+  return modules.map((path) => relative(root, path));
 }
 
-/** Bundles the other files of the package: library, command line, CommonJS and, if tsc has written declarations, types. */
-export async function bundle(root, { withTypes }) {
-  const compiled = (name) => join(root, "dist", "src", `${name}.js`);
+/** Bundles the other files of the package: library, command line and CommonJS. */
+export async function bundle(root) {
+  const source = (name) => join(root, "src", `${name}.ts`);
   process.stderr.write("Bundling …\n");
   const modules = Object.entries(LIB_ENTRIES);
-  await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, compiled(module)])), {
+  await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, source(module)])), {
     groups: chunkGroups(root, Object.values(LIB_ENTRIES)),
   });
   completeNotices(join(root, "dist", "lib", "licenses.md"));
-  if (withTypes) writeTypes(root, Object.values(ENTRIES));
-  const { index, vitest, testcontainers, protocol, sim } = ENTRIES;
-  await writeCommonJs(root, { index, vitest, testcontainers, protocol, sim }, { withTypes });
+  await writeCommonJs(root);
 }
 
 /** Returns the paths of all modules that the bundler has read. */
@@ -73,17 +70,12 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
   const extension = format === "es" ? "js" : "cjs";
   const isProgram = "serve-node" in input;
   const modules = [];
-  await build({
-    root,
-    configFile: false,
-    logLevel: "warn",
-    publicDir: false,
+  const options = viteOptions(root, {
     plugins: [
       {
-        name: "source-maps-of-tsc",
+        name: "modules-and-constants",
         load(path) {
           modules.push(path);
-          return withSourceMap(path);
         },
         renderChunk(code) {
           return withConstants(code, this.parse(code));
@@ -111,6 +103,7 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
         ...(isProgram && { preserveEntrySignatures: "allow-extension" }),
         output: {
           format,
+          sourcemapExcludeSources: true,
           strict: format === "cjs",
           codeSplitting: { groups },
           entryFileNames: `[name].${extension}`,
@@ -130,15 +123,6 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
       },
     },
   });
+  await build(options);
   return modules;
-}
-
-/**
- * Returns the code of a compiled file with tsc's source map, so that positions in the bundle refer
- * to the TypeScript sources; null if there is no source map.
- */
-function withSourceMap(path) {
-  const map = `${path}.map`;
-  if (!existsSync(map)) return null;
-  return { code: readFileSync(path, "utf8"), map: JSON.parse(readFileSync(map, "utf8")) };
 }

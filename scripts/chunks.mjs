@@ -32,11 +32,11 @@ const START_FILES = ["protocol", "console", "registry", "commands", "library", "
  * package exports or runs.
  */
 export function chunkGroups(root, entries) {
-  const source = join(root, "dist", "src");
-  const path = (module) => join(source, `${module}.js`);
+  const source = join(root, "src");
+  const path = (module) => join(source, `${module}.ts`);
   const closure = closures();
   const commands = readdirSync(join(source, "cli"), { recursive: true })
-    .filter((name) => /^[^.]+\.js$/.test(name))
+    .filter((name) => /^[^.]+\.ts$/.test(name))
     .map((name) => `cli/${name.slice(0, -3)}`)
     .filter((module) => !closure([path(module)]).has(path("core/server/node")));
   /** Names of the use cases that need each module. */
@@ -58,7 +58,7 @@ export function chunkGroups(root, entries) {
  */
 export function programGroups(root) {
   const roots = ["process/serve-node", "http/http-server", "metrics/metrics"];
-  const modules = closures()(roots.map((module) => join(root, "dist", "src", "runtime", `${module}.js`)));
+  const modules = closures()(roots.map((module) => join(root, "src", "runtime", `${module}.ts`)));
   return [{ name: "serve-node", test: (id) => modules.has(id) }];
 }
 
@@ -87,7 +87,7 @@ function chunkFor(useCases) {
 function closures() {
   const imports = new Map();
   const importsOf = (module) => {
-    const found = readFileSync(module, "utf8").matchAll(/^(?:import|export) (?:[^;"=]* from )?"(\.[^"]+)";/gm);
+    const found = readFileSync(module, "utf8").matchAll(/^(?:import|export) (?!type )(?:[^;"=]* from )?"(\.[^"]+)";/gm);
     return [...found].map(([, name]) => join(dirname(module), name));
   };
   return (modules) => {

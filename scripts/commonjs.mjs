@@ -1,25 +1,28 @@
 // Writes dist/cjs, which contains the files for `require`.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-/**
- * Writes the files. `entries` maps names of files in dist/lib to their modules below dist/types.
- */
-export async function writeCommonJs(root, entries, { withTypes }) {
-  const target = join(root, "dist", "cjs");
-  rmSync(target, { recursive: true, force: true });
-  mkdirSync(target, { recursive: true });
-  for (const [name, module] of Object.entries(entries)) {
-    const library = join(root, "dist", "lib", `${name}.js`);
-    // A new build has the same file names, so the query string keeps Node from returning an older
-    // module from its cache.
-    const names = Object.keys(await import(`${pathToFileURL(library).href}?${Date.now()}`));
-    writeFileSync(join(target, `${name}.cjs`), codeText(name, names));
-    if (!withTypes) continue;
-    const declarations = join(root, "dist", "types", `${module}.d.ts`);
-    writeFileSync(join(target, `${name}.d.cts`), typesText(module, names, typesAmong(declarations, names)));
+/** The files in dist/lib that get such a file. Jest's have their own in cjs/. */
+const LIBRARIES = ["index", "vitest", "testcontainers", "protocol", "sim"];
+
+export async function writeCommonJs(root) {
+  mkdirSync(join(root, "dist", "cjs"), { recursive: true });
+  for (const name of LIBRARIES)
+    writeFileSync(join(root, "dist", "cjs", `${name}.cjs`), codeText(name, await exportsOf(root, name)));
+}
+
+/** Writes their declarations. `modules` maps names of files in dist/lib to their modules below dist/types. */
+export async function writeCommonJsTypes(root, modules) {
+  for (const name of LIBRARIES) {
+    const names = await exportsOf(root, name);
+    const types = typesAmong(join(root, "dist", "types", `${modules[name]}.d.ts`), names);
+    writeFileSync(join(root, "dist", "cjs", `${name}.d.cts`), typesText(modules[name], names, types));
   }
+}
+
+async function exportsOf(root, library) {
+  return Object.keys(await import(pathToFileURL(join(root, "dist", "lib", `${library}.js`)).href));
 }
 
 function codeText(library, names) {

@@ -1,10 +1,9 @@
-// Writes docs/configuration.md from the definitions of the last build (src/core/config).
+// Writes docs/configuration.md from the definitions (src/core/config).
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { build, root } from "./build.mjs";
+import { root } from "./build.mjs";
 import { install } from "./install.mjs";
 
 await install();
-await build([]);
-const { configurationDocument } = await import("../dist/src/core/config/documentation.js");
+const { configurationDocument } = await import("../src/core/config/documentation.ts");
 writeFileSync(join(root, "docs", "configuration.md"), configurationDocument());

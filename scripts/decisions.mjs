@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, root } from "./build.mjs";
+import { root } from "./build.mjs";
 import { install } from "./install.mjs";
 
 const folder = join(root, "docs", "decisions");
@@ -41,7 +41,7 @@ function indexOf(names) {
 
 /** Returns the current texts by their paths. */
 export async function decisionDocuments() {
-  const { EXTENSIONS } = await import("../dist/test/conformance/own-fields.js");
+  const { EXTENSIONS } = await import("../test/conformance/own-fields.ts");
   const names = readdirSync(folder)
     .filter((name) => /^\d{4}-/.test(name))
     .sort();
@@ -62,6 +62,5 @@ export async function decisionDocuments() {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await install();
-  await build([]);
   for (const [path, text] of await decisionDocuments()) writeFileSync(path, text);
 }

@@ -2,13 +2,14 @@
 // Measures how much of src/core/ the simulator runs, and fails unless it reaches every place that deletes.
 // Random seeds run first, and then the simulated stories, which arrange what chance rarely does.
 //
-//   node scripts/deletion-coverage.mjs [SEEDS]    after a build; SEEDS of each of three kinds, 40 by default
+//   node scripts/deletion-coverage.mjs [SEEDS]    SEEDS of each of three kinds, 40 by default
 import { spawn } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { tmpdir } from "node:os";
 import { join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DELETION_RULES } from "../dist/src/core/storage/deletion/records.js";
+import { DELETION_RULES } from "../src/core/storage/deletion/records.ts";
 import { collect, root } from "./build.mjs";
 import { simulatorArguments } from "./seeds.mjs";
 
@@ -26,9 +27,10 @@ const DELETING = [
   '(?<=kind: )"(below the log start offset|\\w+ and replaced|topic deleted|deletion resumed|outdated|superseded)"',
 ];
 
-const core = join(root, "dist", "src", "core");
-const files = collect(core, /\.js$/).filter((path) => !/\.test\.|testing/.test(path));
-const texts = new Map(files.map((path) => [path, readFileSync(path, "utf8")]));
+const core = join(root, "src", "core");
+const files = collect(core, /\.ts$/).filter((path) => !/\.test\.|testing/.test(path));
+// Stripping keeps the position of every character, so these texts are the ones that V8 measures.
+const texts = new Map(files.map((path) => [path, stripTypeScriptTypes(readFileSync(path, "utf8"))]));
 
 /** Runs the programs. Returns, for each file of the core, which of its characters any of them has executed. */
 async function measure(programs) {
@@ -83,7 +85,7 @@ const kinds = [[], ["--tiered"], ["--directory-moves"]];
 const bySeeds = await measure(
   kinds.map((flags, index) => simulatorArguments(["--from", String(1 + index * count), "--seeds", count, ...flags])),
 );
-const stories = collect(join(root, "dist", "test", "sim"), /\.test\.js$/).filter((path) => STORIES.test(path));
+const stories = collect(join(root, "test", "sim"), /\.test\.ts$/).filter((path) => STORIES.test(path));
 const byStories = await measure(stories.map((path) => [path]));
 
 const places = files.flatMap((path) => {

@@ -163,7 +163,7 @@ function exportedNames() {
 }
 
 function declarationsOf(module) {
-  return readFileSync(join(root, "dist", "src", "embedded", `${module}.d.ts`), "utf8");
+  return readFileSync(join(root, "dist", "declarations", "src", "embedded", `${module}.d.ts`), "utf8");
 }
 
 function section({ title, text, module, names, bases = {} }) {
@@ -269,6 +269,6 @@ function signature(code) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await install();
-  await build([]);
+  await build(["declarations"]);
   writeFileSync(PAGE, embeddedApiDocument());
 }

@@ -2,14 +2,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, root } from "./build.mjs";
+import { root } from "./build.mjs";
 
 const PAGE = join(root, "docs", "development", "storage.md");
 const FOLDERS = { directory: "", log: "TOPIC-N/", copy: "TOPIC-N.*/" };
 
 /** Returns the page with the current table. */
 export async function storageDocument() {
-  const { OWN_FILES } = await import("../dist/src/core/storage/files/own-files.js");
+  const { OWN_FILES } = await import("../src/core/storage/files/own-files.ts");
   const rows = Object.values(OWN_FILES).map(({ name, place, shape, holds, absent, damaged, old, copied }) => {
     const path = `${FOLDERS[place]}${name.replace(/^\./, "*.").replace(/\.$/, ".*")}${shape === "folder" ? "/" : ""}`;
     return `| \`${path}\` | ${[holds, absent, damaged, old, copied].map((text) => text ?? "–").join(" | ")} |\n`;
@@ -18,6 +18,5 @@ export async function storageDocument() {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await build([]);
   writeFileSync(PAGE, await storageDocument());
 }

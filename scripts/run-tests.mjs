@@ -9,6 +9,7 @@ import { emulationEnvironment, productsOf, SUITES } from "./suites.mjs";
 import { withoutRunning } from "./test-job.mjs";
 import { filesOf, hasVariants, isNamed, suitesCovering } from "./test-plan.mjs";
 import { longestFirst, runQueue, shortestFirst } from "./test-queue.mjs";
+import { printFailures, printJob, printOrder, printSummary } from "./test-summary.mjs";
 import { saveTimes } from "./test-times.mjs";
 import { missingTool } from "./test-tools.mjs";
 
@@ -38,8 +39,6 @@ export async function runTests(args, prepare) {
     return 0;
   }
   await prepare(ordered.flatMap(({ products = [] }) => products));
-  // The summary imports a module that exists only after the build.
-  const { printFailures, printJob, printOrder, printSummary } = await import("./test-summary.mjs");
   const isCi = process.env.CI === "true";
   const canRun = ({ needs, optionalNeeds }) => (optionalNeeds && !isCi) || missingTool(needs) === null;
   const [jobs, unable] = [ordered.filter(canRun), ordered.filter((job) => !canRun(job))];
@@ -111,7 +110,7 @@ function jobsOf(suite, files, commands, options) {
   const repeatOnly = (paths) => [command, suite.name, ...paths, ...flags].join(" ");
   const fileJobs = groups.map(({ name, members, paths }) => ({
     name,
-    files: members.map((file) => join(root, "dist", file.replace(/\.ts$/, ".js"))),
+    files: members.map((file) => join(root, file)),
     sources: members,
     products: members.flatMap(productsOf),
     repeat: repeatOnly(paths),

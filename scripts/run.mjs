@@ -3,7 +3,7 @@
 // dependencies, so that it works before anything is installed.
 //
 //   start [up's arguments]   install and build only the product, then run the cluster in this process
-//   build [product…]         install and build these products or all, with type checks and declarations
+//   build [product…]         install and build these products or all, which include the type checks
 //   prepare                  called by npm and pnpm before packing and when installing from git
 //   test [suite…] [path…]    the quick suites, or the given ones; docs/development/testing.md lists the options
 //   check                    format, lint, types, house rules, quick tests
@@ -13,11 +13,11 @@
 //   kafka-tests [options]    Apache Kafka's own integration tests, on Holdfast's processes
 //   sim [arguments]          the simulator
 //   site [--into folder]     the console with simulated brokers, as files for any static host
+import "./node-check.mjs";
 import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { ALL_PRODUCTS, build, root, scopeOfStart } from "./build.mjs";
+import { ALL_PRODUCTS, build, RUNNING_PRODUCTS, root } from "./build.mjs";
 import { install, isBuildNeeded } from "./install.mjs";
 import { onInterruption } from "./interruption.mjs";
 import { simulatorArguments } from "./seeds.mjs";
@@ -25,14 +25,9 @@ import { simulatorArguments } from "./seeds.mjs";
 const [verb = "help", ...words] = process.argv.slice(2);
 const parent = process.ppid;
 
-const [major, minor] = process.versions.node.split(".").map(Number);
-if (major < 20 || (major === 20 && minor < 19)) {
-  fail(`Holdfast requires Node.js 20.19 or newer; this is ${process.versions.node}.`);
-}
-
 switch (verb) {
   case "start":
-    await prepare(ALL_PRODUCTS, scopeOfStart());
+    await prepare(RUNNING_PRODUCTS, "product");
     await runInThisProcess("dist/lib/cli.js", ["up", ...words]);
     break;
   case "build":
@@ -60,23 +55,23 @@ switch (verb) {
     process.exitCode = await fix(["lint", "--fix"]);
     break;
   case "bench":
-    await prepare();
-    await runInThisProcess("dist/bench/main.js", words);
+    await prepare(RUNNING_PRODUCTS);
+    await runInThisProcess("bench/main.ts", words);
     break;
   case "proof":
     await prepare(["bundles"]);
-    await runInThisProcess("dist/proof/main.js", words);
+    await runInThisProcess("proof/main.ts", words);
     break;
   case "kafka-tests":
     await prepare(["bundles"]);
-    await runInThisProcess("dist/test/kafka-tests/main.js", words);
+    await runInThisProcess("test/kafka-tests/main.ts", words);
     break;
   case "sim":
     await prepare([]);
     process.exitCode = await node(simulatorArguments(words));
     break;
   case "site":
-    await prepare();
+    await prepare(RUNNING_PRODUCTS);
     await site(words);
     break;
   default:
@@ -97,7 +92,7 @@ async function prepare(products = ALL_PRODUCTS, scope = "all") {
   const forget = onInterruption(() => undefined);
   try {
     await install(scope);
-    await build(products, scope);
+    await build(products);
   } catch (error) {
     fail(error.message);
   } finally {
@@ -116,12 +111,11 @@ async function site(options) {
 }
 
 /**
- * Runs a built program in this process, like exec(2), so that the program receives signals
+ * Runs a program in this process, like exec(2), so that the program receives signals
  * directly.
  */
 async function runInThisProcess(file, args) {
   const path = join(root, file);
-  if (!existsSync(path)) fail(`${file} is missing after the build.`);
   // npm signals only its shell, so a new parent process is the only sign of an interruption during
   // the build.
   if (process.env.npm_lifecycle_event !== undefined && process.ppid !== parent) process.exit(1);

@@ -2,10 +2,10 @@
 // Takes the manual's screenshots from a real cluster of the current build: `node scripts/run.mjs
 // build && node scripts/screenshots.mjs`. Requires Chromium, like the browser tests.
 import { join } from "node:path";
-import { recordPorts } from "../dist/src/admin/client/record-ports.js";
-import { RecordSender } from "../dist/src/admin/records/record-sender.js";
-import { openTab, Stage } from "../dist/test/browser/browser.js";
-import { makeTopic, withAdmin } from "../dist/test/support/cluster.js";
+import { recordPorts } from "../src/admin/client/record-ports.ts";
+import { RecordSender } from "../src/admin/records/record-sender.ts";
+import { openTab, Stage } from "../test/browser/browser.ts";
+import { makeTopic, withAdmin } from "../test/support/cluster.ts";
 import { root } from "./build.mjs";
 
 const WIDE = { width: 1600, height: 1000 };

@@ -2,6 +2,9 @@
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 
+/** Node's argument for a process that loads many sources. */
+export const WITH_COMPILE_CACHE = `--require=${join(import.meta.dirname, "compile-cache.cjs")}`;
+
 /** Orders the long files, and starts the searches of `.ci/full`. It is higher than all fixed seeds. */
 export const DRAWN_SEED = Number(process.env.HOLDFAST_TEST_SEED || randomInt(1e6, 1e9));
 
@@ -15,6 +18,6 @@ export function seedBatch(from, count, more = []) {
 
 /** Returns Node's arguments for the simulator. Parallel garbage collection would take cores from other processes. */
 export function simulatorArguments(options) {
-  const program = options.includes("--backups") ? "test/sim/backup-search/main.js" : "src/cli/sim.js";
-  return ["--single-threaded-gc", join("dist", program), ...options];
+  const program = options.includes("--backups") ? "test/sim/backup-search/main.ts" : "src/cli/sim.ts";
+  return ["--single-threaded-gc", WITH_COMPILE_CACHE, program, ...options];
 }

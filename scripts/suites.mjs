@@ -4,7 +4,7 @@
 //   x.slow.test.ts   in every gate
 //   x.long.test.ts   at the end of every gate, in a random order
 import { join } from "node:path";
-import { ALL_PRODUCTS, root } from "./build.mjs";
+import { RUNNING_PRODUCTS, root } from "./build.mjs";
 import { DRAWN_SEED, seedBatch } from "./seeds.mjs";
 
 /** Returns the environment variables that make Linux emulate another operating system. */
@@ -34,7 +34,7 @@ const emulating = (system, paths) => ({ environment: emulationEnvironment(system
 const search = (name, path, environment) => ({ name, repeats: [path], environment, isSearch: true });
 const KAFKA_TESTS_SAMPLE = {
   name: "a sample of Apache Kafka's own tests",
-  args: [join("dist", "test", "kafka-tests", "main.js"), "--sample", "1"],
+  args: [join("test", "kafka-tests", "main.ts"), "--sample", "1"],
   repeat: "npm run kafka-tests -- --sample 1",
   products: ["bundles"],
 };
@@ -144,21 +144,21 @@ export const COVERAGE = [
   [/^(deploy|proof)\//, ["e2e-slow", "chart"]],
 ];
 
-/** The products of the build that test files use, besides the modules. The first pattern that matches counts. */
+const PACKAGE = [...RUNNING_PRODUCTS, "types"];
+/** The products of the build that test files use. The first pattern that matches counts. */
 const USES = [
   [/^test\/e2e\/command-line\.(?!console|slow)/, ["bundles"]],
-  [
-    /^src\/console\/server\/built-files|^test\/e2e\/(command-line|console|examples|installation|terminal)/,
-    ALL_PRODUCTS,
-  ],
+  [/^src\/console\/server\/built-files|^test\/e2e\/(command-line|console|examples|installation|terminal)/, PACKAGE],
   [/^src\/runtime\/disk\/descriptors/, ["bundles"]],
+  [/^test\/house\/embedded-api/, ["declarations"]],
+  [/^test\/embedded\/recipes/, ["types"]],
   [/^src\/|^test\/(conformance|house|sim|unit)\//, []],
   [/^test\/(chaos|chart|e2e|embedded|interop|kafka-versions|mixed|stalls)\//, ["bundles"]],
 ];
 
 /** @type {(file: string) => string[]} */
 export function productsOf(file) {
-  return USES.find(([pattern]) => pattern.test(file))?.[1] ?? ALL_PRODUCTS;
+  return USES.find(([pattern]) => pattern.test(file))?.[1] ?? PACKAGE;
 }
 
 /** `limitMinutes` applies to each file or command, and only ends one that hangs. */

@@ -2,26 +2,23 @@
 // without dependencies.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { viteOptions } from "./vite-options.mjs";
 
 /** Where a module needs Node, the file `NAME.browser.ts` next to it takes its place. */
 const browserModules = {
   name: "browser-modules",
   enforce: "pre",
   load(path) {
-    const replacement = path.replace(/\.js$/, ".browser.js");
+    const replacement = path.replace(/\.ts$/, ".browser.ts");
     return replacement !== path && existsSync(replacement) ? readFileSync(replacement, "utf8") : null;
   },
 };
 
-/** Writes `tab-worker.js` to `folder`. Requires the output of `tsc`. */
+/** Writes `tab-worker.js` to `folder`. */
 export async function buildTabWorker(root, folder) {
   const { build } = await import("vite");
-  const entry = join(root, "dist", "src", "learn", "tab", "worker.js");
-  await build({
-    root,
-    configFile: false,
-    logLevel: "warn",
-    publicDir: false,
+  const entry = join(root, "src", "learn", "tab", "worker.ts");
+  const options = viteOptions(root, {
     plugins: [browserModules],
     build: {
       target: "es2022",
@@ -36,4 +33,5 @@ export async function buildTabWorker(root, folder) {
       },
     },
   });
+  await build(options);
 }

@@ -7,18 +7,16 @@ import { root } from "./build.mjs";
 import { startLimit, starvedMs } from "./hang-limit.mjs";
 import { isInterrupted, onInterruption } from "./interruption.mjs";
 import { clearScratch, removeScratch } from "./scratch.mjs";
+import { WITH_COMPILE_CACHE } from "./seeds.mjs";
 
 /** Niceness of background jobs. With a higher value, busy tests could starve them until they time out. */
 const BACKGROUND_NICENESS = 5;
 /**
  * V8's flags for the processes of test files, but not for the programs that they start. Most tests
  * end before optimized code has paid for its compilation, so optimizing later saves a seventh of
- * their processor time. The flag for that depends on Node's major version.
+ * their processor time.
  */
-const V8_FLAGS = {
-  20: ["--single-threaded-gc", "--interrupt-budget=400000"],
-  26: ["--single-threaded-gc", "--invocation-count-for-turbofan=30000"],
-}[Number.parseInt(process.versions.node, 10)];
+const V8_FLAGS = ["--single-threaded-gc", "--invocation-count-for-turbofan=30000"];
 /** Quick and simulated tests also gain from fewer garbage collections. Sizes are in MB. */
 const HEAP_FLAGS = ["--min-semi-space-size=32", "--max-semi-space-size=32", "--initial-old-space-size=512"];
 const QUICK_FLAGS = [...HEAP_FLAGS, "--no-turbo-inlining", "--no-flush-bytecode"];
@@ -90,17 +88,14 @@ export function withoutRunning(job, kind, detail) {
   return { job, events: [{ kind, name: job.name, detail }], output: "", ms: 0, cpuMs: null, isSkipped: true };
 }
 
-/**
- * Returns Node's arguments for running test files. Source maps stay off, because reading them takes
- * longer than most unit tests. The summary maps the stack traces of failures instead.
- */
+/** Returns Node's arguments for running test files. */
 function testArguments({ files, isQuick, isBackground }, report) {
   // Node mistakes the drive letter of a Windows path for a URL scheme.
   const reporter = new URL("reporter.mjs", import.meta.url);
   reporter.searchParams.set("report", report);
   const program = files.length === 1 ? [] : [join(root, "scripts", "import-all.mjs")];
-  const flags = V8_FLAGS?.concat(isQuick ? QUICK_FLAGS : isBackground ? HEAP_FLAGS : []) ?? [];
-  return [...flags, `--test-reporter=${reporter}`, ...program, ...files];
+  const flags = V8_FLAGS.concat(isQuick ? QUICK_FLAGS : isBackground ? HEAP_FLAGS : []);
+  return [...flags, WITH_COMPILE_CACHE, `--test-reporter=${reporter}`, ...program, ...files];
 }
 
 function inheritedEnvironment() {

@@ -21,8 +21,8 @@ export function filesOf(suite, files, withRepeats) {
 export function hasVariants(file) {
   const modules = new Set([file]);
   for (const path of modules)
-    for (const [, target] of readFileSync(join(root, path), "utf8").matchAll(/ from "(\..*)\.js"/g)) {
-      const imported = posix.join(path, "..", `${target}.ts`);
+    for (const [, target] of readFileSync(join(root, path), "utf8").matchAll(/ from "(\..*\.ts)"/g)) {
+      const imported = posix.join(path, "..", target);
       if (imported.startsWith("test/") && existsSync(join(root, imported))) modules.add(imported);
     }
   return modules.has("test/support/variants.ts");

@@ -1,5 +1,5 @@
 // Prints the results of a test run. Failures come last, so that the end of a log explains them.
-import { mapStackTrace } from "../dist/src/runtime/process/source-positions.js";
+import { createRequire } from "node:module";
 import { isLong } from "./suites.mjs";
 
 /** Number of jobs in the list of those that used the most processor time. */
@@ -53,6 +53,8 @@ export function printFailures(outcome) {
   const { job, output } = outcome;
   const failures = eventsOf([outcome], "fail");
   if (failures.length === 0) return;
+  // Loading the first TypeScript module takes longer than a small test, so only a failure pays for it.
+  const { mapStackTrace } = createRequire(import.meta.url)("../src/runtime/process/source-positions.ts");
   // A failed hook fails every test of its file with the same error.
   const shown = new Set();
   for (const { name, detail } of failures) {

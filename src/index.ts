@@ -2,8 +2,8 @@
  * Kafka clusters within a program or a test: start them, break them, and stop them.
  * @packageDocumentation
  */
-export type { Explanation } from "./admin/reports.js";
-export type { ChaosFramework, ChaosOptions } from "./chaos/options.js";
+export type { Explanation } from "./admin/reports.ts";
+export type { ChaosFramework, ChaosOptions } from "./chaos/options.ts";
 export type {
   ChaosFinding,
   ChaosProgress,
@@ -12,16 +12,16 @@ export type {
   ScenarioResult,
   UntestedPath,
   UntestedScenario,
-} from "./chaos/report.js";
-export type { Corruption, CorruptionSpec, Damage } from "./cluster/faults/corruption.js";
-export type { PowerLoss } from "./cluster/faults/power-losses.js";
-export type { ClientRequest, RequestedPartition } from "./cluster/requests/client-request.js";
-export type { ClientSettings } from "./cluster/security/cluster-security.js";
-export type { OAuthSettings, TokenProblem } from "./cluster/security/oauth-clients.js";
-export type { BrokerHandle } from "./embedded/broker-handle.js";
-export type { WhyQuestion } from "./embedded/cluster-client.js";
-export type { ConnectedCluster, ConnectOptions } from "./embedded/connected-cluster.js";
-export { HoldfastError, type HoldfastErrorCode } from "./embedded/error.js";
+} from "./chaos/report.ts";
+export type { Corruption, CorruptionSpec, Damage } from "./cluster/faults/corruption.ts";
+export type { PowerLoss } from "./cluster/faults/power-losses.ts";
+export type { ClientRequest, RequestedPartition } from "./cluster/requests/client-request.ts";
+export type { ClientSettings } from "./cluster/security/cluster-security.ts";
+export type { OAuthSettings, TokenProblem } from "./cluster/security/oauth-clients.ts";
+export type { BrokerHandle } from "./embedded/broker-handle.ts";
+export type { WhyQuestion } from "./embedded/cluster-client.ts";
+export type { ConnectedCluster, ConnectOptions } from "./embedded/connected-cluster.ts";
+export { HoldfastError, type HoldfastErrorCode } from "./embedded/error.ts";
 export type {
   AdminEvent,
   BrokerStateEvent,
@@ -35,7 +35,7 @@ export type {
   RecordEvent,
   ReplicaEvent,
   TransactionEvent,
-} from "./embedded/events.js";
+} from "./embedded/events.ts";
 export type {
   ApiName,
   DelayFault,
@@ -50,13 +50,13 @@ export type {
   ResetFault,
   SlowDiskFault,
   SlowIssuerFault,
-} from "./embedded/faults.js";
-export { Holdfast } from "./embedded/holdfast.js";
-export type { HeldRequest, Hold, HoldSpec, InspectedRequest } from "./embedded/holds.js";
-export type { Login, LoginOptions, LoginProblem, TokenOptions } from "./embedded/logins.js";
-export { Namespace } from "./embedded/namespace.js";
-export type { ClusterOptions, ReplacedContainer, TopicSpec } from "./embedded/options.js";
-export type { CoordinatorKey, KillLeaderOptions } from "./embedded/placement/coordinators.js";
+} from "./embedded/faults.ts";
+export { Holdfast } from "./embedded/holdfast.ts";
+export type { HeldRequest, Hold, HoldSpec, InspectedRequest } from "./embedded/holds.ts";
+export type { Login, LoginOptions, LoginProblem, TokenOptions } from "./embedded/logins.ts";
+export { Namespace } from "./embedded/namespace.ts";
+export type { ClusterOptions, ReplacedContainer, TopicSpec } from "./embedded/options.ts";
+export type { CoordinatorKey, KillLeaderOptions } from "./embedded/placement/coordinators.ts";
 export type {
   CaughtUpGroup,
   CaughtUpMatch,
@@ -69,11 +69,11 @@ export type {
   RecordsMatch,
   RecordsOptions,
   TopicRecord,
-} from "./embedded/records.js";
-export type { AclOperation, AclSpec, SecureOptions } from "./embedded/secure-options.js";
-export type { Snapshot } from "./embedded/snapshot.js";
-export type { NamespaceOptions } from "./embedded/test-setup.js";
-export type { AdvanceSpec } from "./embedded/time.js";
+} from "./embedded/records.ts";
+export type { AclOperation, AclSpec, SecureOptions } from "./embedded/secure-options.ts";
+export type { Snapshot } from "./embedded/snapshot.ts";
+export type { NamespaceOptions } from "./embedded/test-setup.ts";
+export type { AdvanceSpec } from "./embedded/time.ts";
 export type {
   GroupMatch,
   HighWatermarkMatch,
@@ -82,4 +82,4 @@ export type {
   WaitMatches,
   WaitName,
   WaitResults,
-} from "./embedded/wait.js";
+} from "./embedded/wait.ts";

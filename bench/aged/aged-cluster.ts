@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
-import { isInSync } from "../../src/admin/every-broker.js";
-import { pause } from "../../src/admin/readiness.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { until, untilServing, withAdmin } from "../../test/support/cluster.js";
-import { holdfast, type NodeGroup } from "../../test/support/node-group.js";
-import { residentMegabytes } from "../../test/support/resident-memory.js";
-import { StateClient, TIMEOUT_MS, TOPIC } from "../../test/support/state/fillers.js";
-import { ABORTS, JOBS } from "../../test/support/state/history.js";
-import { makeNodes, type SmallNodes } from "../../test/support/state/small-nodes.js";
-import { WITH_PROBE } from "./probe-client.js";
+import { isInSync } from "../../src/admin/every-broker.ts";
+import { pause } from "../../src/admin/readiness.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { until, untilServing, withAdmin } from "../../test/support/cluster.ts";
+import { holdfast, type NodeGroup } from "../../test/support/node-group.ts";
+import { residentMegabytes } from "../../test/support/resident-memory.ts";
+import { StateClient, TIMEOUT_MS, TOPIC } from "../../test/support/state/fillers.ts";
+import { ABORTS, JOBS } from "../../test/support/state/history.ts";
+import { makeNodes, type SmallNodes } from "../../test/support/state/small-nodes.ts";
+import { WITH_PROBE } from "./probe-client.ts";
 
 /** The heap that Node 26 chooses in a container of 1 GiB. */
 const CONTAINER_HEAP = ["--max-heap-size=536", "--max-semi-space-size=8"];

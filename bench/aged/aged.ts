@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { listGroups } from "../../src/admin/groups/groups.js";
-import { pause } from "../../src/admin/readiness.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { makeTopic } from "../../test/support/cluster.js";
-import { holdfast } from "../../test/support/node-group.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { listGroups } from "../../src/admin/groups/groups.ts";
+import { pause } from "../../src/admin/readiness.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { makeTopic } from "../../test/support/cluster.ts";
+import { holdfast } from "../../test/support/node-group.ts";
 import {
   FILLERS,
   type Filler,
@@ -17,14 +17,14 @@ import {
   type StateClient,
   TIMEOUT_MS,
   TOPIC,
-} from "../../test/support/state/fillers.js";
-import { ABORTS, JOB_PARTITIONS, JOBS, prepareHistory, writeHistory } from "../../test/support/state/history.js";
-import { cpuSeconds } from "../instruments.js";
-import { AgedCluster } from "./aged-cluster.js";
-import { reserveCore } from "./own-core.js";
-import { askProbe } from "./probe-client.js";
-import { ROUTES, whileWatched } from "./watchers.js";
-import { requestWholeLists } from "./whole-lists.js";
+} from "../../test/support/state/fillers.ts";
+import { ABORTS, JOB_PARTITIONS, JOBS, prepareHistory, writeHistory } from "../../test/support/state/history.ts";
+import { cpuSeconds } from "../instruments.ts";
+import { AgedCluster } from "./aged-cluster.ts";
+import { reserveCore } from "./own-core.ts";
+import { askProbe } from "./probe-client.ts";
+import { ROUTES, whileWatched } from "./watchers.ts";
+import { requestWholeLists } from "./whole-lists.ts";
 
 const FULL_SIZE = {
   groups: 20_000,

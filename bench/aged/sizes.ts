@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { pause } from "../../src/admin/readiness.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { makeTopic, untilServing, withAdmin } from "../../test/support/cluster.js";
+import { pause } from "../../src/admin/readiness.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { makeTopic, untilServing, withAdmin } from "../../test/support/cluster.ts";
 import {
   FILLERS,
   type Filler,
@@ -11,9 +11,9 @@ import {
   StateClient,
   TIMEOUT_MS,
   TOPIC,
-} from "../../test/support/state/fillers.js";
-import { makeNodes } from "../../test/support/state/small-nodes.js";
-import { askProbe, WITH_PROBE } from "./probe-client.js";
+} from "../../test/support/state/fillers.ts";
+import { makeNodes } from "../../test/support/state/small-nodes.ts";
+import { askProbe, WITH_PROBE } from "./probe-client.ts";
 
 /** Time after which a broker has counted its state again, and has released its newest records. */
 const SETTLE_MS = 25_000;

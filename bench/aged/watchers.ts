@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { pause } from "../../src/admin/readiness.js";
-import { until } from "../../test/support/cluster.js";
-import { MAIN } from "../../test/support/main-process.js";
-import { freePorts } from "../../test/support/node-group.js";
-import { TIMEOUT_MS } from "../../test/support/state/fillers.js";
-import type { AgedCluster } from "./aged-cluster.js";
+import { pause } from "../../src/admin/readiness.ts";
+import { until } from "../../test/support/cluster.ts";
+import { MAIN } from "../../test/support/main-process.ts";
+import { freePorts } from "../../test/support/node-group.ts";
+import { TIMEOUT_MS } from "../../test/support/state/fillers.ts";
+import type { AgedCluster } from "./aged-cluster.ts";
 
 /** What the console's pages request. */
 export const ROUTES: readonly string[] = ["status", "groups", "cluster-lag", "topics", "transactions", "undo"];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { PARTITIONS, range, type StateClient, TIMEOUT_MS } from "../../test/support/state/fillers.js";
-import { JOB_PARTITIONS, JOBS } from "../../test/support/state/history.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { PARTITIONS, range, type StateClient, TIMEOUT_MS } from "../../test/support/state/fillers.ts";
+import { JOB_PARTITIONS, JOBS } from "../../test/support/state/history.ts";
 
 /** Asks each broker for all its groups, offsets, transactions and producers at once, as Kafka's tools and exporters do. */
 export async function requestWholeLists(client: StateClient): Promise<void> {

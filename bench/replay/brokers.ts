@@ -1,13 +1,13 @@
 import { connect } from "node:net";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import type { EngineName } from "../../src/cluster/engine.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
-import { decodeResponse, FrameReader } from "../../src/core/protocol/frames.js";
-import { untilInSync } from "../../test/support/cluster.js";
-import { PARTITIONS, startClusterOf } from "../instruments.js";
-import { Feed } from "./feed.js";
-import { framesOf, type Load, PRODUCE_VERSION, type Target, TOPIC } from "./load.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.ts";
+import { decodeResponse, FrameReader } from "../../src/core/protocol/frames.ts";
+import { untilInSync } from "../../test/support/cluster.ts";
+import { PARTITIONS, startClusterOf } from "../instruments.ts";
+import { Feed } from "./feed.ts";
+import { framesOf, type Load, PRODUCE_VERSION, type Target, TOPIC } from "./load.ts";
 
 const TIMEOUT_MS = 30_000;
 const MAX_RESPONSE_BYTES = 65_536;

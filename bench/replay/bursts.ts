@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import type { Load, Target } from "./load.js";
+import type { Load, Target } from "./load.ts";
 
 /** After half as many requests, V8's compiler still takes 8 % of the brokers' time. */
 const WARM_UP_REQUESTS = 16_000;

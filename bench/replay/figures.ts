@@ -1,10 +1,10 @@
-import type { EngineName } from "../../src/cluster/engine.js";
-import { THIS_TREE } from "../../test/support/commit-build.js";
-import { startFloor } from "../floor.js";
-import { startBrokers } from "./brokers.js";
-import { type Cost, costsOf } from "./bursts.js";
-import { FULL, type Load, SMALL } from "./load.js";
-import { startKfake, startNats } from "./peers.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import { THIS_TREE } from "../../test/support/commit-build.ts";
+import { startFloor } from "../floor.ts";
+import { startBrokers } from "./brokers.ts";
+import { type Cost, costsOf } from "./bursts.ts";
+import { FULL, type Load, SMALL } from "./load.ts";
+import { startKfake, startNats } from "./peers.ts";
 
 const FULL_GIGABYTES = (FULL.batches * FULL.recordsPerBatch * FULL.recordBytes) / 1e9;
 

@@ -1,7 +1,7 @@
-import { Apis } from "../../src/core/protocol/apis.js";
-import { encodeRequest } from "../../src/core/protocol/frames.js";
-import { batchOf } from "../../src/core/storage/testing/batches.js";
-import { PARTITIONS, RECORD_BYTES } from "../instruments.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { encodeRequest } from "../../src/core/protocol/frames.ts";
+import { batchOf } from "../../src/core/storage/testing/batches.ts";
+import { PARTITIONS, RECORD_BYTES } from "../instruments.ts";
 
 /** Produce requests with acks=all, which one connection sends to one leader. */
 export interface Load {

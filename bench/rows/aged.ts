@@ -1,6 +1,6 @@
-import { runAged } from "../aged/aged.js";
-import { measureSizes, SIZED } from "../aged/sizes.js";
-import type { Row, Rows } from "./row.js";
+import { runAged } from "../aged/aged.ts";
+import { measureSizes, SIZED } from "../aged/sizes.ts";
+import type { Row, Rows } from "./row.ts";
 
 const OPERATIONS = {
   commit: "a commit",

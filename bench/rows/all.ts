@@ -1,16 +1,16 @@
-import { AGED } from "./aged.js";
-import { COMMITS } from "./commits.js";
-import { CONSOLE } from "./console.js";
-import { COORDINATORS } from "./coordinators.js";
-import { CROWDS } from "./crowds.js";
-import { FAILURES } from "./failures.js";
-import { FEATURES } from "./features.js";
-import { RECORDS } from "./records.js";
-import type { Rows } from "./row.js";
-import { SCALE } from "./scale.js";
-import { SPRING } from "./spring.js";
-import { STARTS } from "./starts.js";
-import { WARM } from "./warm.js";
+import { AGED } from "./aged.ts";
+import { COMMITS } from "./commits.ts";
+import { CONSOLE } from "./console.ts";
+import { COORDINATORS } from "./coordinators.ts";
+import { CROWDS } from "./crowds.ts";
+import { FAILURES } from "./failures.ts";
+import { FEATURES } from "./features.ts";
+import { RECORDS } from "./records.ts";
+import type { Rows } from "./row.ts";
+import { SCALE } from "./scale.ts";
+import { SPRING } from "./spring.ts";
+import { STARTS } from "./starts.ts";
+import { WARM } from "./warm.ts";
 
 export const ROWS: Rows = {
   ...STARTS,

@@ -1,4 +1,4 @@
-import type { Row, Rows } from "./row.js";
+import type { Row, Rows } from "./row.ts";
 
 const VOLUME = { syncMs: 2, syncsPerSecond: 3000 };
 const TITLE = "simulated syncs of 2 ms";
@@ -16,7 +16,7 @@ export const COMMITS: Rows = {
     figures: FIGURES,
     async measure(engine) {
       if (engine === "kafka") return {};
-      const { percentile, SteadyTraffic } = await import("../../test/sim/steady-traffic.js");
+      const { percentile, SteadyTraffic } = await import("../../test/sim/steady-traffic.ts");
       const traffic = new SteadyTraffic(VOLUME);
       const times = [traffic.records(500, 1500), traffic.records(3000, 3000), traffic.transactions(10, 101)];
       const values = [...times.map((each) => percentile(each, 0.5)), traffic.stalls];

@@ -1,4 +1,4 @@
-import type { Rows } from "./row.js";
+import type { Rows } from "./row.ts";
 
 /** The console's pages. */
 export const CONSOLE: Rows = {
@@ -11,7 +11,7 @@ export const CONSOLE: Rows = {
       "console: the Breakdown page is live": { unit: "ms", better: "lower", bound: "≤ 1000" },
       "console: JavaScript of the Breakdown page, gzipped": { unit: "kB", better: "lower", bound: "≤ 250" },
     },
-    measure: async (engine) => (await import("../console.js")).paintFigures(engine),
+    measure: async (engine) => (await import("../console.ts")).paintFigures(engine),
   },
   "cluster-chapter": {
     isOnDemand: true,
@@ -21,7 +21,7 @@ export const CONSOLE: Rows = {
       "course: its largest cluster, longest freeze": { unit: "ms", better: "lower", bound: "" },
       "course: its largest cluster, messages sent (5 is real time)": { unit: "records/s", better: "higher", bound: "" },
     },
-    measure: async (engine) => (await import("../cluster-chapter.js")).chapterFigures(engine),
+    measure: async (engine) => (await import("../cluster-chapter.ts")).chapterFigures(engine),
   },
   console: {
     isOnDemand: true,
@@ -38,7 +38,7 @@ export const CONSOLE: Rows = {
       "console: a topic of 5,000 partitions scrolled, longest freeze": { unit: "ms", better: "lower", bound: "≤ 1000" },
       "console: 1,000 groups found and scrolled, longest freeze": { unit: "ms", better: "lower", bound: "≤ 1000" },
     },
-    measure: async (engine) => (await import("../console.js")).consoleFigures(engine),
+    measure: async (engine) => (await import("../console.ts")).consoleFigures(engine),
   },
   search: {
     isOnDemand: true,
@@ -52,7 +52,7 @@ export const CONSOLE: Rows = {
       "search: consume, memory with ten times the records": { unit: "MB", better: "lower", bound: "" },
       "search: console, memory with ten times the records": { unit: "MB", better: "lower", bound: "" },
     },
-    measure: async (engine) => (await import("../search.js")).searchFigures(engine),
+    measure: async (engine) => (await import("../search.ts")).searchFigures(engine),
   },
   "console-team": {
     isOnDemand: true,
@@ -60,7 +60,7 @@ export const CONSOLE: Rows = {
       "console: 20 people and 300 topics, peak memory": { unit: "MB", better: "lower", bound: "≤ 300" },
       "console: 20 people and 300 topics, answered requests": { unit: "%", better: "higher", bound: "≥ 100" },
     },
-    measure: async (engine) => (await import("../console-team.js")).teamFigures(engine),
+    measure: async (engine) => (await import("../console-team.ts")).teamFigures(engine),
   },
   "console-scale": {
     isOnDemand: true,
@@ -81,6 +81,6 @@ export const CONSOLE: Rows = {
       },
       "console: 10,000 topics and 1,000,000 messages, longest task": { unit: "ms", better: "lower", bound: "≤ 200" },
     },
-    measure: async (engine) => (await import("../console-scale.js")).scaleFigures(engine),
+    measure: async (engine) => (await import("../console-scale.ts")).scaleFigures(engine),
   },
 };

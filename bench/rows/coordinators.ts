@@ -1,6 +1,6 @@
-import { onCluster } from "../instruments.js";
-import { LIBRDKAFKA_RATE, librdkafkaFigures, transactionFigures } from "../transactions.js";
-import type { Rows } from "./row.js";
+import { onCluster } from "../instruments.ts";
+import { LIBRDKAFKA_RATE, librdkafkaFigures, transactionFigures } from "../transactions.ts";
+import type { Rows } from "./row.ts";
 
 /** Transactions and groups. */
 export const COORDINATORS: Rows = {
@@ -39,7 +39,7 @@ export const COORDINATORS: Rows = {
       "the same with heartbeats every 100 ms": { unit: "ms", better: "lower", bound: "≤ kafka" },
     },
     measure: async (engine) => {
-      const { REBALANCE_PROPERTIES: properties, rebalanceFigures } = await import("../rebalance.js");
+      const { REBALANCE_PROPERTIES: properties, rebalanceFigures } = await import("../rebalance.ts");
       return onCluster(engine, { properties }, rebalanceFigures);
     },
   },
@@ -48,6 +48,6 @@ export const COORDINATORS: Rows = {
     figures: {
       "CPU to join 100 members that match 5,000 topics": { unit: "ms", better: "lower", bound: "≤ 3" },
     },
-    measure: async (engine) => (await import("../cliffs.js")).regexJoinFigures(engine),
+    measure: async (engine) => (await import("../cliffs.ts")).regexJoinFigures(engine),
   },
 };

@@ -1,6 +1,6 @@
-import { runCrowd } from "../crowd.js";
-import { onCluster } from "../instruments.js";
-import type { Row, Rows } from "./row.js";
+import { runCrowd } from "../crowd.ts";
+import { onCluster } from "../instruments.ts";
+import type { Row, Rows } from "./row.ts";
 
 /** Many clients of all kinds within a memory limit, with TLS and fsync. */
 export const CROWDS: Rows = {

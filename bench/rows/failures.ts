@@ -1,7 +1,7 @@
-import { failoverFigures, restartSeconds, silenceFigures } from "../failover.js";
-import { onCluster } from "../instruments.js";
-import { throttleErrorPercent } from "../throttled-move.js";
-import type { Rows } from "./row.js";
+import { failoverFigures, restartSeconds, silenceFigures } from "../failover.ts";
+import { onCluster } from "../instruments.ts";
+import { throttleErrorPercent } from "../throttled-move.ts";
+import type { Rows } from "./row.ts";
 
 /** How a cluster recovers from failures, and moves replicas. */
 export const FAILURES: Rows = {

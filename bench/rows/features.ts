@@ -1,6 +1,6 @@
-import { registryStartCost } from "../startup.js";
-import type { Rows } from "./row.js";
-import { STANDBY } from "./standby.js";
+import { registryStartCost } from "../startup.ts";
+import type { Rows } from "./row.ts";
+import { STANDBY } from "./standby.ts";
 
 /** Backups, tiers, the registry, the event feed and the simulator. */
 export const FEATURES: Rows = {
@@ -12,7 +12,7 @@ export const FEATURES: Rows = {
     },
     measure: async (engine): Promise<Record<string, number>> => {
       if (engine === "kafka") return {};
-      const { seconds, commandMb, brokerMb } = await (await import("../backup.js")).backupCost();
+      const { seconds, commandMb, brokerMb } = await (await import("../backup.ts")).backupCost();
       return {
         "a backup of 2 GB": seconds,
         "its extra memory: the whole command, and the broker's growth": commandMb + brokerMb,
@@ -28,7 +28,7 @@ export const FEATURES: Rows = {
       "the broker's extra memory for that": { unit: "MB", better: "lower", bound: "≤ 100" },
     },
     measure: async (engine): Promise<Record<string, number>> => {
-      const { megabytesPerSecond, cpuSeconds, growthMb } = await (await import("../tiered.js")).tieredRead(engine);
+      const { megabytesPerSecond, cpuSeconds, growthMb } = await (await import("../tiered.ts")).tieredRead(engine);
       return {
         "reading 2 GB from a directory store": megabytesPerSecond,
         "the broker's CPU time for that": cpuSeconds,
@@ -45,7 +45,7 @@ export const FEATURES: Rows = {
       "other registry: median lookup by id": { unit: "ms", better: "lower", bound: "" },
       "other registry: lookups on 16 connections": { unit: "/s", better: "higher", bound: "" },
     },
-    measure: async (engine) => (engine === "kafka" ? {} : (await import("../registry.js")).registryFigures()),
+    measure: async (engine) => (engine === "kafka" ? {} : (await import("../registry.ts")).registryFigures()),
   },
   "registry-start": {
     isOnDemand: true,
@@ -67,7 +67,7 @@ export const FEATURES: Rows = {
     },
     measure: async (engine): Promise<Record<string, number>> => {
       if (engine === "kafka") return {};
-      const { percent, halfInterval } = await (await import("../feed.js")).feedCost();
+      const { percent, halfInterval } = await (await import("../feed.ts")).feedCost();
       return {
         "event feed without a subscriber: CPU per byte against none": percent,
         "half of its 95 % interval, 20 alternated rounds": halfInterval,
@@ -80,6 +80,6 @@ export const FEATURES: Rows = {
     measure: async (engine): Promise<Record<string, number>> =>
       engine === "kafka"
         ? {}
-        : { "seeds of the simulator that count": (await import("../simulator.js")).simulatorRate() },
+        : { "seeds of the simulator that count": (await import("../simulator.ts")).simulatorRate() },
   },
 };

@@ -1,6 +1,6 @@
-import { THIS_TREE } from "../../test/support/commit-build.js";
-import { onCluster } from "../instruments.js";
-import type { Rows } from "./row.js";
+import { THIS_TREE } from "../../test/support/commit-build.ts";
+import { onCluster } from "../instruments.ts";
+import type { Rows } from "./row.ts";
 
 /** What records cost, and their latencies under special conditions. */
 export const RECORDS: Rows = {
@@ -10,7 +10,7 @@ export const RECORDS: Rows = {
       "gzip from Java's producer, per CPU second of one broker": { unit: "MB", better: "higher", bound: "" },
       "zstd, the same": { unit: "MB", better: "higher", bound: "≥ gzip / 3" },
     },
-    measure: async (engine) => (await import("../cliffs.js")).codecFigures(engine),
+    measure: async (engine) => (await import("../cliffs.ts")).codecFigures(engine),
   },
   replay: {
     isOnDemand: true,
@@ -27,8 +27,8 @@ export const RECORDS: Rows = {
       "single records: CPU of a second copy of the build": { unit: "×", better: "lower", bound: "" },
     },
     measure: async (engine) =>
-      (await (await import("../replay/figures.js")).replayFigures(engine, [THIS_TREE.root]))[0],
-    measureBuilds: async (roots) => (await import("../replay/figures.js")).replayFigures("holdfast", roots),
+      (await (await import("../replay/figures.ts")).replayFigures(engine, [THIS_TREE.root]))[0],
+    measureBuilds: async (roots) => (await import("../replay/figures.ts")).replayFigures("holdfast", roots),
   },
   peers: {
     isOnDemand: true,
@@ -38,7 +38,7 @@ export const RECORDS: Rows = {
       "CPU of one broker per single record": { unit: "µs", better: "lower", bound: "" },
       "the same for kfake": { unit: "µs", better: "lower", bound: "" },
     },
-    measure: async (engine) => (await import("../replay/figures.js")).peerFigures(engine),
+    measure: async (engine) => (await import("../replay/figures.ts")).peerFigures(engine),
   },
   steady: {
     isOnDemand: true,
@@ -47,7 +47,7 @@ export const RECORDS: Rows = {
       "half load for ten minutes: longest ack": { unit: "ms", better: "lower", bound: "" },
       "half load for ten minutes: acks above 20 ms": { unit: "of a million", better: "lower", bound: "" },
     },
-    measure: async (engine) => (await import("../steady.js")).steadyFigures(engine),
+    measure: async (engine) => (await import("../steady.ts")).steadyFigures(engine),
   },
   unread: {
     isOnDemand: true,
@@ -62,7 +62,7 @@ export const RECORDS: Rows = {
     },
     measure: (engine, settings) =>
       onCluster(engine, {}, async (cluster) =>
-        (await import("../unread.js")).idleReaderFigures(cluster, settings.records),
+        (await import("../unread.ts")).idleReaderFigures(cluster, settings.records),
       ),
   },
 };

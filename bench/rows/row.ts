@@ -1,5 +1,5 @@
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { BenchArguments } from "../arguments.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { BenchArguments } from "../arguments.ts";
 
 /**
  * A row of the report: an experiment that runs on one engine at a time and yields one or more

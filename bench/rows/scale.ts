@@ -1,5 +1,5 @@
-import { onCluster } from "../instruments.js";
-import type { Rows } from "./row.js";
+import { onCluster } from "../instruments.ts";
+import type { Rows } from "./row.ts";
 
 /** Many partitions, bytes and connections. */
 export const SCALE: Rows = {
@@ -9,7 +9,7 @@ export const SCALE: Rows = {
       "CPU of a consumer's fetch with 100 idle partitions": { unit: "µs", better: "lower", bound: "" },
       "with 1,000, as a multiple of that": { unit: "×", better: "lower", bound: "≤ 2" },
     },
-    measure: async (engine) => (await import("../cliffs.js")).idleFetchFigures(engine),
+    measure: async (engine) => (await import("../cliffs.ts")).idleFetchFigures(engine),
   },
   partitions: {
     isOnDemand: true,
@@ -22,7 +22,7 @@ export const SCALE: Rows = {
       "a broker of 10,000 partitions killed: all led anew": { unit: "s", better: "lower", bound: "≤ 1" },
     },
     measure: (engine) =>
-      onCluster(engine, {}, async (cluster) => (await import("../scale.js")).partitionFigures(cluster)),
+      onCluster(engine, {}, async (cluster) => (await import("../scale.ts")).partitionFigures(cluster)),
   },
   terabyte: {
     isOnDemand: true,
@@ -39,7 +39,7 @@ export const SCALE: Rows = {
       "1 TiB: first search by time in all partitions": { unit: "s", better: "lower", bound: "" },
       "1 TiB: the next one": { unit: "s", better: "lower", bound: "" },
     },
-    measure: async (engine) => (engine === "holdfast" ? (await import("../terabyte.js")).terabyteFigures() : {}),
+    measure: async (engine) => (engine === "holdfast" ? (await import("../terabyte.ts")).terabyteFigures() : {}),
   },
   connections: {
     isOnDemand: true,
@@ -48,6 +48,6 @@ export const SCALE: Rows = {
       "memory of the broker for each of them": { unit: "KB", better: "lower", bound: "" },
     },
     measure: (engine) =>
-      onCluster(engine, {}, async (cluster) => (await import("../scale.js")).connectionFigures(cluster)),
+      onCluster(engine, {}, async (cluster) => (await import("../scale.ts")).connectionFigures(cluster)),
   },
 };

@@ -3,10 +3,10 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import type { EngineName } from "../../src/cluster/engine.js";
-import { mavenClassPath } from "../../test/support/java-programs.js";
-import { repositoryRoot } from "../../test/support/repository.js";
-import type { Rows } from "./row.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import { mavenClassPath } from "../../test/support/java-programs.ts";
+import { repositoryRoot } from "../../test/support/repository.ts";
+import type { Rows } from "./row.ts";
 
 const CPU = "a Spring Boot suite with @EmbeddedKafka: CPU of the JVM and the broker";
 const LIBRARIES = [

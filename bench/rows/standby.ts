@@ -1,5 +1,5 @@
-import type { StandbyFigure } from "../standby/site-loss.js";
-import type { Row, Rows } from "./row.js";
+import type { StandbyFigure } from "../standby/site-loss.ts";
+import type { Row, Rows } from "./row.ts";
 
 type Figure = readonly [title: string, unit: string, bound: string];
 
@@ -39,7 +39,7 @@ function row<Name extends string>(
 
 function siteLossRow(gibibytes: number): Row {
   return row(`${gibibytes} GiB: `, OF_SITE_LOSS, async () =>
-    (await import("../standby/site-loss.js")).siteLoss(gibibytes * 2 ** 30),
+    (await import("../standby/site-loss.ts")).siteLoss(gibibytes * 2 ** 30),
   );
 }
 
@@ -50,6 +50,6 @@ export const STANDBY: Rows = {
   "standby-rounds": row(
     "round 10,000 against round 10: ",
     { timeRatio: ["processor time", "×", "≤ 1.1"], heapGrowthMb: ["more heap", "MB", "≤ 5"] },
-    async () => (await import("../standby/round-growth.js")).roundGrowth(),
+    async () => (await import("../standby/round-growth.ts")).roundGrowth(),
   ),
 };

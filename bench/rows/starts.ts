@@ -1,10 +1,10 @@
-import { pause } from "../../src/admin/readiness.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { residentMegabytes } from "../../test/support/resident-memory.js";
-import { median } from "../../test/support/statistics.js";
-import { onCluster } from "../instruments.js";
-import { startupFigures } from "../startup.js";
-import type { Rows } from "./row.js";
+import { pause } from "../../src/admin/readiness.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { residentMegabytes } from "../../test/support/resident-memory.ts";
+import { median } from "../../test/support/statistics.ts";
+import { onCluster } from "../instruments.ts";
+import { startupFigures } from "../startup.ts";
+import type { Rows } from "./row.ts";
 
 const IDLE_MS = 5_000;
 
@@ -32,7 +32,7 @@ export const STARTS: Rows = {
     },
     measure: async (engine): Promise<Record<string, number>> => {
       if (engine === "kafka") return {};
-      return (await import("../in-process.js")).inProcessFigures();
+      return (await import("../in-process.ts")).inProcessFigures();
     },
   },
   fifty: {
@@ -48,7 +48,7 @@ export const STARTS: Rows = {
     },
     measure: async (engine): Promise<Record<string, number>> => {
       if (engine === "kafka") return {};
-      const clusters = await (await import("../in-process.js")).manyClusters();
+      const clusters = await (await import("../in-process.ts")).manyClusters();
       return {
         "50 clusters in a program: the first is ready": clusters.first,
         "50 clusters in a program: median of the others": median(clusters.others),
@@ -68,7 +68,7 @@ export const STARTS: Rows = {
     },
     measure: async (engine): Promise<Record<string, number>> => {
       if (engine === "kafka") return {};
-      const { hundredTestsMs, largeMs } = await (await import("../restores.js")).restoreTimes();
+      const { hundredTestsMs, largeMs } = await (await import("../restores.ts")).restoreTimes();
       return {
         "100 tests that each restore three brokers": hundredTestsMs / 1000,
         "a restore of 100 MB on each of three brokers": median(largeMs),
@@ -83,7 +83,7 @@ export const STARTS: Rows = {
     },
     measure: async (engine): Promise<Record<string, number>> => {
       if (engine === "kafka") return {};
-      const { produce, records } = await (await import("../control.js")).controlOverheads();
+      const { produce, records } = await (await import("../control.ts")).controlOverheads();
       return {
         "extra time to write a record through `holdfast control`": median(produce),
         "extra time to read 100 records through it": median(records),

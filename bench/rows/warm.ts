@@ -1,9 +1,9 @@
-import { THIS_TREE } from "../../test/support/commit-build.js";
-import { runWarm } from "../warm/clusters.js";
-import * as loads from "../warm/loads.js";
-import type { SetupName } from "../warm/setups.js";
-import type { Outcome } from "../warm/turn.js";
-import type { Row, Rows } from "./row.js";
+import { THIS_TREE } from "../../test/support/commit-build.ts";
+import { runWarm } from "../warm/clusters.ts";
+import * as loads from "../warm/loads.ts";
+import type { SetupName } from "../warm/setups.ts";
+import type { Outcome } from "../warm/turn.ts";
+import type { Row, Rows } from "./row.ts";
 
 interface WarmFigure {
   readonly name: string;

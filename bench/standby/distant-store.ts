@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { constants, setPriority } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
-import { S3_KEYS } from "../../test/support/s3-server.js";
+import { S3_KEYS } from "../../test/support/s3-server.ts";
 
 const DELAY_MS = 30;
 

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { promisify } from "node:util";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { THIS_TREE } from "../../test/support/commit-build.js";
-import { toolArguments } from "../../test/support/java.js";
-import { goProgram } from "../../test/support/tools.js";
-import { endProcess } from "../floor.js";
-import { RECORD_BYTES } from "../instruments.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { THIS_TREE } from "../../test/support/commit-build.ts";
+import { toolArguments } from "../../test/support/java.ts";
+import { goProgram } from "../../test/support/tools.ts";
+import { endProcess } from "../floor.ts";
+import { RECORD_BYTES } from "../instruments.ts";
 
 const GO_SOURCE = join(THIS_TREE.root, "bench", "warm", "client");
 

@@ -1,12 +1,12 @@
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { performance } from "../../src/runtime/time/real-time.js";
-import { stopJvm } from "./clients.js";
-import { events, JAVA, KEYED_1000, type Load, SERVICES, SHARE_GROUP, SINGLE_RECORDS, TRANSACTIONS } from "./loads.js";
-import { engineOf, MODEL_DISKS, type SetupName, startSetup } from "./setups.js";
-import { type Outcome, runTurn } from "./turn.js";
-import { warmUp } from "./warm-up.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { performance } from "../../src/runtime/time/real-time.ts";
+import { stopJvm } from "./clients.ts";
+import { events, JAVA, KEYED_1000, type Load, SERVICES, SHARE_GROUP, SINGLE_RECORDS, TRANSACTIONS } from "./loads.ts";
+import { engineOf, MODEL_DISKS, type SetupName, startSetup } from "./setups.ts";
+import { type Outcome, runTurn } from "./turn.ts";
+import { warmUp } from "./warm-up.ts";
 
 /** These loads spend the most time in code that must be compiled. */
 const WARM_UP_LOADS = [JAVA, KEYED_1000, SINGLE_RECORDS];

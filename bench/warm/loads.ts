@@ -1,8 +1,8 @@
-import { alterConfigs } from "../../src/admin/configs.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { until, withAdmin } from "../../test/support/cluster.js";
-import { PARTITIONS } from "../instruments.js";
-import { type Client, startFranz, startJavaProducer } from "./clients.js";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { until, withAdmin } from "../../test/support/cluster.ts";
+import { PARTITIONS } from "../instruments.ts";
+import { type Client, startFranz, startJavaProducer } from "./clients.ts";
 
 /** A client and the topic that it needs. */
 export interface Load {

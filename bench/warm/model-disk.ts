@@ -1,7 +1,7 @@
 // Brokers load this with `--import`. It replaces their syncs with timers, as if each had its own network volume.
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { performance, setTimeout } from "../../src/runtime/time/real-time.js";
+import { performance, setTimeout } from "../../src/runtime/time/real-time.ts";
 
 const { searchParams } = new URL(import.meta.url);
 const syncMs = Number(searchParams.get("syncMs"));

@@ -1,6 +1,6 @@
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { startClusterOf } from "../instruments.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { startClusterOf } from "../instruments.ts";
 
 export type SetupName = "kafka" | "unsynced" | "fsync" | "syncs of 10 ms" | "500 syncs/s";
 
@@ -43,7 +43,7 @@ export async function startSetup(name: SetupName, root: string, secure: boolean)
   const modelDisk = MODEL_DISKS[name];
   process.env.HOLDFAST_KAFKA_JVM ??= KAFKA_JVM;
   if (modelDisk !== undefined)
-    process.env.NODE_OPTIONS = `${NODE_OPTIONS} --import=${new URL(`model-disk.js?${modelDisk}`, import.meta.url)}`;
+    process.env.NODE_OPTIONS = `${NODE_OPTIONS} --import=${new URL(`model-disk.ts?${modelDisk}`, import.meta.url)}`;
   try {
     return await startClusterOf(root, {
       engine,

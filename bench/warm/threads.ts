@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
 
 /** The JVM's compilers and collectors, whose work more cores would spread, and so set no ceiling. */
 const JVM_HELPER = /^(C[12]|GC|G1) /;

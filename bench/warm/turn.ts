@@ -1,14 +1,14 @@
 import { readdirSync } from "node:fs";
-import { pause } from "../../src/admin/readiness.js";
-import { deleteTopics, describeTopics } from "../../src/admin/topics/topics.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { performance } from "../../src/runtime/time/real-time.js";
-import { until, withAdmin } from "../../test/support/cluster.js";
-import { run } from "../../test/support/commit-build.js";
-import { cpuSeconds, makeTopic } from "../instruments.js";
-import { type Client, type Counts, fillTopic } from "./clients.js";
-import type { Load } from "./loads.js";
-import { busiestSeconds, threadTimes } from "./threads.js";
+import { pause } from "../../src/admin/readiness.ts";
+import { deleteTopics, describeTopics } from "../../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { performance } from "../../src/runtime/time/real-time.ts";
+import { until, withAdmin } from "../../test/support/cluster.ts";
+import { run } from "../../test/support/commit-build.ts";
+import { cpuSeconds, makeTopic } from "../instruments.ts";
+import { type Client, type Counts, fillTopic } from "./clients.ts";
+import type { Load } from "./loads.ts";
+import { busiestSeconds, threadTimes } from "./threads.ts";
 
 const TOPIC_PREFIX = "load-";
 /** Time in which clients connect and fill their buffers, which is not measured. */

@@ -1,4 +1,4 @@
-import type { LogAnomaly } from "../../src/sim/judge/final-log.js";
+import type { LogAnomaly } from "../../src/sim/judge/final-log.ts";
 
 export type AnomalyKind =
   | LogAnomaly["kind"]

@@ -1,10 +1,10 @@
-import { checkCompleteness, checkRecords } from "../../src/sim/judge/final-log.js";
-import type { History } from "../history.js";
-import type { Anomaly } from "./anomaly.js";
-import { checkGroupOffsets, checkTransactionOffsets } from "./offsets.js";
-import { checkDelivery, checkReads } from "./reads.js";
-import { checkReplicas } from "./replicas.js";
-import { collectWrites } from "./writes.js";
+import { checkCompleteness, checkRecords } from "../../src/sim/judge/final-log.ts";
+import type { History } from "../history.ts";
+import type { Anomaly } from "./anomaly.ts";
+import { checkGroupOffsets, checkTransactionOffsets } from "./offsets.ts";
+import { checkDelivery, checkReads } from "./reads.ts";
+import { checkReplicas } from "./replicas.ts";
+import { collectWrites } from "./writes.ts";
 
 /**
  * Returns the anomalies of a history. This is a pure function, which knows neither the engine nor

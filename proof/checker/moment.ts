@@ -1,8 +1,8 @@
-import { checkCompleteness, checkRecords, describeRecord } from "../../src/sim/judge/final-log.js";
-import type { Event, History, LogRecord } from "../history.js";
-import type { Anomaly } from "./anomaly.js";
-import { checkGroupOffsets } from "./offsets.js";
-import { collectWrites } from "./writes.js";
+import { checkCompleteness, checkRecords, describeRecord } from "../../src/sim/judge/final-log.ts";
+import type { Event, History, LogRecord } from "../history.ts";
+import type { Anomaly } from "./anomaly.ts";
+import { checkGroupOffsets } from "./offsets.ts";
+import { collectWrites } from "./writes.ts";
 
 /** Time that the cut of a moment may take on a saturated machine, in ms. */
 const CUT_MS = 10_000;

@@ -1,6 +1,6 @@
-import type { Writes } from "../../src/sim/judge/final-log.js";
-import type { FinalLog, History, PartitionName } from "../history.js";
-import type { Anomaly } from "./anomaly.js";
+import type { Writes } from "../../src/sim/judge/final-log.ts";
+import type { FinalLog, History, PartitionName } from "../history.ts";
+import type { Anomaly } from "./anomaly.ts";
 
 const NO_OFFSET = -1;
 

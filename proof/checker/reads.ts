@@ -1,6 +1,6 @@
-import { describeRecord, type Writes } from "../../src/sim/judge/final-log.js";
-import type { Event, FinalLog, PartitionName } from "../history.js";
-import type { Anomaly } from "./anomaly.js";
+import { describeRecord, type Writes } from "../../src/sim/judge/final-log.ts";
+import type { Event, FinalLog, PartitionName } from "../history.ts";
+import type { Anomaly } from "./anomaly.ts";
 
 /**
  * Checks that consumers received only committed records of the final log, in order and without gaps

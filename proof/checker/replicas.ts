@@ -1,6 +1,6 @@
-import { describeRecord } from "../../src/sim/judge/final-log.js";
-import type { FinalLog } from "../history.js";
-import type { Anomaly } from "./anomaly.js";
+import { describeRecord } from "../../src/sim/judge/final-log.ts";
+import type { FinalLog } from "../history.ts";
+import type { Anomaly } from "./anomaly.ts";
 
 /** Checks that all brokers serve the same records, including those with an unknown outcome. */
 export function* checkReplicas([first, ...others]: readonly FinalLog[]): Iterable<Anomaly> {

@@ -1,5 +1,5 @@
-import type { Transaction, Write, Writes } from "../../src/sim/judge/final-log.js";
-import type { Event } from "../history.js";
+import type { Transaction, Write, Writes } from "../../src/sim/judge/final-log.ts";
+import type { Event } from "../history.ts";
 
 /** Joins the producers' attempts with their outcomes. Throws if the events contradict each other. */
 export function collectWrites(events: readonly Event[]): Writes {

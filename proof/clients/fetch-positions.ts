@@ -1,4 +1,4 @@
-import type { PartitionName } from "../history.js";
+import type { PartitionName } from "../history.ts";
 
 /**
  * Recognizes when a kafkajs consumer moves its own position. It has a fetch loop for each broker, so

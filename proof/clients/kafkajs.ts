@@ -5,9 +5,9 @@ import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import kafkajs, { type Consumer, type ISocketFactoryArgs, type Producer, type ProducerConfig } from "kafkajs";
-import type { Step } from "../history.js";
-import { FetchPositions } from "./fetch-positions.js";
-import type { ClientSettings } from "./settings.js";
+import type { Step } from "../history.ts";
+import { FetchPositions } from "./fetch-positions.ts";
+import type { ClientSettings } from "./settings.ts";
 
 const BATCH_RECORDS = 4;
 const SEND_INTERVAL_MS = 100;

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { BrokerCommand } from "../../src/cluster/engine.js";
-import { repositoryRoot } from "../../test/support/repository.js";
-import { pythonClients, pythonPath } from "../../test/support/tools.js";
+import type { BrokerCommand } from "../../src/cluster/engine.ts";
+import { repositoryRoot } from "../../test/support/repository.ts";
+import { pythonClients, pythonPath } from "../../test/support/tools.ts";
 
 export const LIBRARY_NAMES = ["kafkajs", "librdkafka"] as const;
 export type LibraryName = (typeof LIBRARY_NAMES)[number];
@@ -21,7 +21,7 @@ export interface Library {
 export async function loadLibrary(name: LibraryName): Promise<Library> {
   const common = { name, idempotent: `${name}-idempotent`, transactional: `${name}-transactional` };
   if (name === "kafkajs") {
-    const args = [fileURLToPath(new URL("kafkajs.js", import.meta.url))];
+    const args = [fileURLToPath(new URL("kafkajs.ts", import.meta.url))];
     return { ...common, command: { file: process.execPath, args, env: {} }, groups: ["kafkajs-classic-group"] };
   }
   const args = [join(repositoryRoot(), "proof", "clients", "librdkafka.py")];

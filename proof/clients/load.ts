@@ -2,12 +2,12 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
-import type { BrokerCommand } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import type { Event, Step } from "../history.js";
-import type { Site } from "../sites/site.js";
-import type { Library } from "./libraries.js";
-import type { ClientSettings } from "./settings.js";
+import type { BrokerCommand } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import type { Event, Step } from "../history.ts";
+import type { Site } from "../sites/site.ts";
+import type { Library } from "./libraries.ts";
+import type { ClientSettings } from "./settings.ts";
 
 export const PARTITIONS = 3;
 export const CLIENT_TIMEOUT_MS = 6_000;

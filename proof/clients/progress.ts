@@ -1,6 +1,6 @@
-import type { Event, Send } from "../history.js";
-import type { Library } from "./libraries.js";
-import { PARTITIONS } from "./load.js";
+import type { Event, Send } from "../history.ts";
+import type { Library } from "./libraries.ts";
+import { PARTITIONS } from "./load.ts";
 
 /** Number of records that must be acknowledged in each phase with a quorum. */
 const MIN_RECORDS = 100;

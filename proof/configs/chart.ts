@@ -2,9 +2,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { repositoryRoot } from "../../test/support/repository.js";
-import type { NodeConfig, Settings } from "./node-config.js";
-import { configFromScript } from "./start-script.js";
+import { repositoryRoot } from "../../test/support/repository.ts";
+import type { NodeConfig, Settings } from "./node-config.ts";
+import { configFromScript } from "./start-script.ts";
 
 const FILE_ANNOTATION = "files.holdfast/";
 /** The chart's own switches for a cluster in plaintext, which the loopback site needs. */

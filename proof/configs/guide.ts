@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { repositoryRoot } from "../../test/support/repository.js";
-import { type NodeConfig, parseSettings } from "./node-config.js";
+import { repositoryRoot } from "../../test/support/repository.ts";
+import { type NodeConfig, parseSettings } from "./node-config.ts";
 
 const GUIDE = "docs/guide/three-machines.md";
 

@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { fieldsOf } from "../../src/embedded/compose/fields.js";
-import { readProject } from "../../src/embedded/compose/project.js";
-import { repositoryRoot } from "../../test/support/repository.js";
-import type { NodeConfig, Settings } from "./node-config.js";
-import { configFromScript } from "./start-script.js";
+import { fieldsOf } from "../../src/embedded/compose/fields.ts";
+import { readProject } from "../../src/embedded/compose/project.ts";
+import { repositoryRoot } from "../../test/support/repository.ts";
+import type { NodeConfig, Settings } from "./node-config.ts";
+import { configFromScript } from "./start-script.ts";
 
 const COMPOSE_FILE = "examples/compose.yaml";
 const START_SCRIPT = "scripts/release/image/etc/kafka/docker/run";

@@ -1,5 +1,5 @@
-import { environmentProperties } from "../../src/core/config/environment.js";
-import { parseProperties } from "../../src/core/config/properties.js";
+import { environmentProperties } from "../../src/core/config/environment.ts";
+import { parseProperties } from "../../src/core/config/properties.ts";
 
 /** Values by the name of a config, or of an environment variable. */
 export type Settings = Readonly<Record<string, string>>;

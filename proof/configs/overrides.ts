@@ -1,7 +1,7 @@
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { SeededRandom } from "../../src/core/base/random.js";
-import { CLIENT_TIMEOUT_MS } from "../clients/load.js";
-import type { Settings } from "./node-config.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { SeededRandom } from "../../src/core/base/random.ts";
+import { CLIENT_TIMEOUT_MS } from "../clients/load.ts";
+import type { Settings } from "./node-config.ts";
 
 export const SOAK_MEMORY_MEGABYTES = 384;
 /** Share of the seeds in which a run does without a convenience. */

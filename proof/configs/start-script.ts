@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { type NodeConfig, parseSettings, type Settings } from "./node-config.js";
+import { type NodeConfig, parseSettings, type Settings } from "./node-config.ts";
 
 const RECORDER = `#!/usr/bin/env node
 console.log(JSON.stringify({ args: process.argv.slice(2), environment: process.env }));

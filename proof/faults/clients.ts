@@ -1,6 +1,6 @@
-import { describeGroup } from "../../src/admin/groups/group-description.js";
-import { signsOf } from "../watch/signs.js";
-import type { Fault } from "./fault.js";
+import { describeGroup } from "../../src/admin/groups/group-description.ts";
+import { signsOf } from "../watch/signs.ts";
+import type { Fault } from "./fault.ts";
 
 /** Total size of the responses that a slow reader requests, which exceeds the buffers of a socket. */
 const UNREAD_BYTES = 8 * 2 ** 20;

@@ -1,15 +1,15 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { RecordReader } from "../../src/admin/records/record-reader.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic, deleteTopics } from "../../src/admin/topics/topics.js";
-import { describePartitions } from "../replicas.js";
-import { BROKER_IDS, PATIENCE_MS, type Testbed } from "../testbed.js";
-import { signsOf } from "../watch/signs.js";
-import type { Fault } from "./fault.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { RecordReader } from "../../src/admin/records/record-reader.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic, deleteTopics } from "../../src/admin/topics/topics.ts";
+import { describePartitions } from "../replicas.ts";
+import { BROKER_IDS, PATIENCE_MS, type Testbed } from "../testbed.ts";
+import { signsOf } from "../watch/signs.ts";
+import type { Fault } from "./fault.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -59,7 +59,7 @@ function clockJump(name: string, jump: string, ms: number): Fault {
     prepare(bed, victim) {
       const { environment } = bed.broker(victim);
       environment.PROOF_CLOCK_FILE = setShift(bed, victim, 0);
-      environment.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("shifted-clock.js", import.meta.url)}`;
+      environment.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("shifted-clock.ts", import.meta.url)}`;
     },
     async inject(bed, victim) {
       setShift(bed, victim, ms);

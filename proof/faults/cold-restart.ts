@@ -1,15 +1,15 @@
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { topicExists } from "../../src/admin/lookups.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { ledBy, untilInSync } from "../replicas.js";
-import { untilWrites } from "../round.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
-import type { Fault } from "./fault.js";
-import { POWER_LOSS, stopCleanly } from "./processes.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { topicExists } from "../../src/admin/lookups.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { ledBy, untilInSync } from "../replicas.ts";
+import { untilWrites } from "../round.ts";
+import { BROKER_IDS, type Testbed } from "../testbed.ts";
+import type { Fault } from "./fault.ts";
+import { POWER_LOSS, stopCleanly } from "./processes.ts";
 
 /** Its capital letter sorts first, so a node is loading this log when the metadata arrives. */
 const TOPIC = "Archive";
@@ -59,7 +59,7 @@ async function restartCold(bed: Testbed, id: number): Promise<void> {
     ...command.env,
     PROOF_COLD_FOLDER: join(broker.plan.dataDir, PARTITION),
     PROOF_COLD_TALLY: tally,
-    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("cold-cache.js", import.meta.url)}`,
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("cold-cache.ts", import.meta.url)}`,
   };
   broker.command = { ...command, env };
   await broker.start();

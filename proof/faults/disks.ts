@@ -1,16 +1,16 @@
 import { appendFileSync, cpSync, existsSync, rmSync, statfsSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { connectToBroker } from "../../src/admin/admin.js";
-import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
-import type { Damage } from "../../src/cluster/faults/corruption.js";
-import type { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { tinyDisk } from "../../test/support/tiny-disk.js";
-import { ledBy, untilOutOfSync } from "../replicas.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
-import { BROKER_DOWN, CLUSTER_DOWN, type Noticing, signsOf } from "../watch/signs.js";
-import type { Fault } from "./fault.js";
-import { downUntilHealed, stopCleanly } from "./processes.js";
+import { connectToBroker } from "../../src/admin/admin.ts";
+import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.ts";
+import type { Damage } from "../../src/cluster/faults/corruption.ts";
+import type { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { tinyDisk } from "../../test/support/tiny-disk.ts";
+import { ledBy, untilOutOfSync } from "../replicas.ts";
+import { BROKER_IDS, type Testbed } from "../testbed.ts";
+import { BROKER_DOWN, CLUSTER_DOWN, type Noticing, signsOf } from "../watch/signs.ts";
+import type { Fault } from "./fault.ts";
+import { downUntilHealed, stopCleanly } from "./processes.ts";
 
 const DISK_MEGABYTES = 32;
 /** Free space that is too little for records, but enough for the coordinators and the metadata log. */

@@ -1,6 +1,6 @@
-import type { SeededRandom } from "../../src/core/base/random.js";
-import type { Testbed } from "../testbed.js";
-import type { Noticing } from "../watch/signs.js";
+import type { SeededRandom } from "../../src/core/base/random.ts";
+import type { Testbed } from "../testbed.ts";
+import type { Noticing } from "../watch/signs.ts";
 
 /** A requirement of a fault: Holdfast's brokers, the right to mount, a real network, a build to upgrade from, or Helm. */
 export type Need = "holdfast" | "mount" | "namespaces" | "earlier-build" | "helm";

@@ -1,7 +1,7 @@
-import type { DiskDelay } from "../../src/runtime/faults/faultable-disk.js";
-import { untilOutOfSync } from "../replicas.js";
-import { signsOf } from "../watch/signs.js";
-import type { Fault } from "./fault.js";
+import type { DiskDelay } from "../../src/runtime/faults/faultable-disk.ts";
+import { untilOutOfSync } from "../replicas.ts";
+import { signsOf } from "../watch/signs.ts";
+import type { Fault } from "./fault.ts";
 
 function grayDisk(name: string, trouble: string, delay: Omit<DiskDelay, "directory">): Fault {
   return {

@@ -1,20 +1,20 @@
 // Faults that only a real network has.
 import { setTimeout as pause } from "node:timers/promises";
-import { topicExists } from "../../src/admin/lookups.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { activeController, ledBy, placeReplicas } from "../replicas.js";
-import { untilProgress, untilWrites } from "../round.js";
-import { PORTS } from "../sites/deployment.js";
-import { setKernelOption } from "../sites/isolation.js";
-import type { Machine } from "../sites/machine.js";
-import { NamespaceSite } from "../sites/namespace-site.js";
-import { bothWays, delay, fill, filter, flow, narrow } from "../sites/router.js";
-import type { Disturbance } from "../sites/site.js";
-import type { Testbed } from "../testbed.js";
-import { BROKER_DOWN, signsOf } from "../watch/signs.js";
-import type { Fault, Injection } from "./fault.js";
-import { withSameLeaders } from "./saturation.js";
+import { topicExists } from "../../src/admin/lookups.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { activeController, ledBy, placeReplicas } from "../replicas.ts";
+import { untilProgress, untilWrites } from "../round.ts";
+import { PORTS } from "../sites/deployment.ts";
+import { setKernelOption } from "../sites/isolation.ts";
+import type { Machine } from "../sites/machine.ts";
+import { NamespaceSite } from "../sites/namespace-site.ts";
+import { bothWays, delay, fill, filter, flow, narrow } from "../sites/router.ts";
+import type { Disturbance } from "../sites/site.ts";
+import type { Testbed } from "../testbed.ts";
+import { BROKER_DOWN, signsOf } from "../watch/signs.ts";
+import type { Fault, Injection } from "./fault.ts";
+import { withSameLeaders } from "./saturation.ts";
 
 const MAX_PACKET_BYTES = 1400;
 const NARROW_KILOBITS = 1000;

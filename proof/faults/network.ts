@@ -1,7 +1,7 @@
-import type { ClientLoss } from "../sites/site.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
-import { signsOf } from "../watch/signs.js";
-import type { Fault, Injection } from "./fault.js";
+import type { ClientLoss } from "../sites/site.ts";
+import { BROKER_IDS, type Testbed } from "../testbed.ts";
+import { signsOf } from "../watch/signs.ts";
+import type { Fault, Injection } from "./fault.ts";
 
 const LATENCY_MS = 50;
 

@@ -1,11 +1,11 @@
 import { join } from "node:path";
-import { BrokerProcess } from "../../src/cluster/broker-process.js";
-import { ledBy, placeReplicas, spreadLeaders, untilInSync } from "../replicas.js";
-import { untilProgress } from "../round.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
-import { BROKER_DOWN, type Signs } from "../watch/signs.js";
-import type { Fault, Injection } from "./fault.js";
-import { stopCleanly } from "./processes.js";
+import { BrokerProcess } from "../../src/cluster/broker-process.ts";
+import { ledBy, placeReplicas, spreadLeaders, untilInSync } from "../replicas.ts";
+import { untilProgress } from "../round.ts";
+import { BROKER_IDS, type Testbed } from "../testbed.ts";
+import { BROKER_DOWN, type Signs } from "../watch/signs.ts";
+import type { Fault, Injection } from "./fault.ts";
+import { stopCleanly } from "./processes.ts";
 
 /** An earlier build may be the active controller, and not report missing brokers in its metrics. */
 const EARLIER_BROKER_DOWN: Signs = { ...BROKER_DOWN, alerts: ["BrokerDown"] };

@@ -1,10 +1,10 @@
-import { type Admin, findController } from "../../src/admin/admin.js";
-import { coordinatorOf } from "../../src/admin/groups/groups.js";
-import type { Library } from "../clients/libraries.js";
-import { ledBy } from "../replicas.js";
-import { BROKER_IDS, PATIENCE_MS, type Testbed } from "../testbed.js";
-import { BROKER_DOWN, CLUSTER_DOWN } from "../watch/signs.js";
-import type { Fault, Injection } from "./fault.js";
+import { type Admin, findController } from "../../src/admin/admin.ts";
+import { coordinatorOf } from "../../src/admin/groups/groups.ts";
+import type { Library } from "../clients/libraries.ts";
+import { ledBy } from "../replicas.ts";
+import { BROKER_IDS, PATIENCE_MS, type Testbed } from "../testbed.ts";
+import { BROKER_DOWN, CLUSTER_DOWN } from "../watch/signs.ts";
+import type { Fault, Injection } from "./fault.ts";
 
 /** Returns the injection of a fault that has ended the processes of `ids`. */
 export function downUntilHealed(bed: Testbed, ids: readonly number[], effect: string): Injection {

@@ -1,12 +1,12 @@
 import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { spreadLeaders, untilInSync } from "../replicas.js";
-import { untilProgress } from "../round.js";
-import type { Testbed } from "../testbed.js";
-import { BROKER_DOWN, signsOf } from "../watch/signs.js";
-import { fillCompletely, useTinyDisk } from "./disks.js";
-import type { Fault } from "./fault.js";
-import { stopCleanly } from "./processes.js";
+import { spreadLeaders, untilInSync } from "../replicas.ts";
+import { untilProgress } from "../round.ts";
+import type { Testbed } from "../testbed.ts";
+import { BROKER_DOWN, signsOf } from "../watch/signs.ts";
+import { fillCompletely, useTinyDisk } from "./disks.ts";
+import type { Fault } from "./fault.ts";
+import { stopCleanly } from "./processes.ts";
 
 // No committed config lets a record of the proof expire, so the checker reports any deletion as a loss.
 

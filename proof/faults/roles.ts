@@ -1,6 +1,6 @@
-import { activeController, ledBy, placeReplicas } from "../replicas.js";
-import { untilWrites } from "../round.js";
-import type { Fault } from "./fault.js";
+import { activeController, ledBy, placeReplicas } from "../replicas.ts";
+import { untilWrites } from "../round.ts";
+import type { Fault } from "./fault.ts";
 
 /** A follower leads none of the clients' partitions, a leader some, and the active controller some too. */
 export const ROLES = ["follower", "leader", "controller"] as const;

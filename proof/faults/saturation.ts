@@ -2,10 +2,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
-import { activeController, describePartitions } from "../replicas.js";
-import { untilProgress } from "../round.js";
-import type { Testbed } from "../testbed.js";
-import type { Fault, Injection } from "./fault.js";
+import { activeController, describePartitions } from "../replicas.ts";
+import { untilProgress } from "../round.ts";
+import type { Testbed } from "../testbed.ts";
+import type { Fault, Injection } from "./fault.ts";
 
 const LOOPS_PER_CORE = 4;
 /** Longer than a broker's default session, in ms. */

@@ -1,16 +1,16 @@
 import { appendFileSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Admin } from "../../src/admin/admin.js";
-import { planDirectoryMoves, startDirectoryMoves } from "../../src/admin/directory-moves.js";
-import { EARLIEST_LOCAL, offsetsAt } from "../../src/admin/records/partition-offsets.js";
-import { Failure } from "../../src/runtime/failure.js";
-import { EAGER_TIERS } from "../../test/support/tiered-storage.js";
-import { acknowledgedSends } from "../clients/progress.js";
-import { describePartitions } from "../replicas.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
-import { signsOf } from "../watch/signs.js";
-import type { Fault } from "./fault.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { planDirectoryMoves, startDirectoryMoves } from "../../src/admin/directory-moves.ts";
+import { EARLIEST_LOCAL, offsetsAt } from "../../src/admin/records/partition-offsets.ts";
+import { Failure } from "../../src/runtime/failure.ts";
+import { EAGER_TIERS } from "../../test/support/tiered-storage.ts";
+import { acknowledgedSends } from "../clients/progress.ts";
+import { describePartitions } from "../replicas.ts";
+import { BROKER_IDS, type Testbed } from "../testbed.ts";
+import { signsOf } from "../watch/signs.ts";
+import type { Fault } from "./fault.ts";
 
 /** Number of records that must be acknowledged while the store is away for the first time. */
 const RECORDS_WITHOUT_STORE = 100;

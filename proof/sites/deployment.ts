@@ -1,17 +1,17 @@
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { presetGrants } from "../../src/admin/access/acl-presets.js";
-import { createAcls } from "../../src/admin/access/acls.js";
-import { setPassword } from "../../src/admin/access/users.js";
-import type { Admin } from "../../src/admin/admin.js";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.js";
-import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/security/certificates.js";
-import { CLIENT_MECHANISM, javaSettings } from "../../src/cluster/security/cluster-security.js";
-import type { Login } from "../clients/settings.js";
-import type { Settings } from "../configs/node-config.js";
+import { presetGrants } from "../../src/admin/access/acl-presets.ts";
+import { createAcls } from "../../src/admin/access/acls.ts";
+import { setPassword } from "../../src/admin/access/users.ts";
+import type { Admin } from "../../src/admin/admin.ts";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.ts";
+import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/security/certificates.ts";
+import { CLIENT_MECHANISM, javaSettings } from "../../src/cluster/security/cluster-security.ts";
+import type { Login } from "../clients/settings.ts";
+import type { Settings } from "../configs/node-config.ts";
 
 export const PORTS = { client: 9092, replication: 9093, controller: 9094 } as const;
 

@@ -1,5 +1,5 @@
-import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.js";
-import type { Settings } from "../configs/node-config.js";
+import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.ts";
+import type { Settings } from "../configs/node-config.ts";
 
 const SECURITY = /^(ssl\.|sasl\.|listener\.name\.|authorizer\.|super\.users$)/;
 

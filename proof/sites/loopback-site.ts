@@ -1,11 +1,11 @@
 import { connect, type Socket } from "node:net";
-import type { BrokerCommand } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import type { BrokerPlan } from "../../src/cluster/plan.js";
-import type { Settings } from "../configs/node-config.js";
-import { ClientProxy } from "./client-proxy.js";
-import { loopbackSettings } from "./loopback-settings.js";
-import type { ClientLoss, Disturbance, Site } from "./site.js";
+import type { BrokerCommand } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import type { BrokerPlan } from "../../src/cluster/plan.ts";
+import type { Settings } from "../configs/node-config.ts";
+import { ClientProxy } from "./client-proxy.ts";
+import { loopbackSettings } from "./loopback-settings.ts";
+import type { ClientLoss, Disturbance, Site } from "./site.ts";
 
 /** Plaintext brokers on the loopback address. They inject partitions themselves, and proxies disturb the clients. */
 export class LoopbackSite implements Site {

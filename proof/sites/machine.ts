@@ -1,7 +1,7 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { promisify } from "node:util";
-import type { BrokerCommand } from "../../src/cluster/engine.js";
+import type { BrokerCommand } from "../../src/cluster/engine.ts";
 
 const FIRST_SUFFIX = 10;
 const NOBODYS_MAC = "02:00:00:00:00:01";

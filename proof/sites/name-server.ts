@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { ROUTER } from "./isolation.js";
-import type { Disturbance } from "./site.js";
+import { ROUTER } from "./isolation.ts";
+import type { Disturbance } from "./site.ts";
 
 const HEADER_BYTES = 12;
 const TYPE_A = 1;

@@ -1,18 +1,18 @@
 import type { Socket } from "node:net";
 import { connect } from "node:tls";
-import { Admin } from "../../src/admin/admin.js";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { waitForBrokers } from "../../src/admin/readiness.js";
-import type { BrokerProcess } from "../../src/cluster/broker-process.js";
-import type { BrokerCommand } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.js";
-import type { Settings } from "../configs/node-config.js";
-import { Deployment, hostName, PORTS } from "./deployment.js";
-import { Machine, onRouter } from "./machine.js";
-import { NameServer } from "./name-server.js";
-import { bothWays, delay, filter, flow } from "./router.js";
-import type { ClientLoss, Disturbance, Site } from "./site.js";
+import { Admin } from "../../src/admin/admin.ts";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { waitForBrokers } from "../../src/admin/readiness.ts";
+import type { BrokerProcess } from "../../src/cluster/broker-process.ts";
+import type { BrokerCommand } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.ts";
+import type { Settings } from "../configs/node-config.ts";
+import { Deployment, hostName, PORTS } from "./deployment.ts";
+import { Machine, onRouter } from "./machine.ts";
+import { NameServer } from "./name-server.ts";
+import { bothWays, delay, filter, flow } from "./router.ts";
+import type { ClientLoss, Disturbance, Site } from "./site.ts";
 
 const CLIENTS_SUBNET = 100;
 

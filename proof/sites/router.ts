@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
-import { repositoryRoot } from "../../test/support/repository.js";
-import { ROUTER } from "./isolation.js";
-import { type Machine, onRouter, startHelper } from "./machine.js";
-import type { Disturbance } from "./site.js";
+import { repositoryRoot } from "../../test/support/repository.ts";
+import { ROUTER } from "./isolation.ts";
+import { type Machine, onRouter, startHelper } from "./machine.ts";
+import type { Disturbance } from "./site.ts";
 
 /** Bytes that circle on a full link. They exceed its queues. */
 const BULK_BYTES = 2 ** 20;

@@ -1,10 +1,10 @@
 import type { Socket } from "node:net";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import type { BrokerProcess } from "../../src/cluster/broker-process.js";
-import type { BrokerCommand } from "../../src/cluster/engine.js";
-import type { BrokerPlan } from "../../src/cluster/plan.js";
-import type { ClientSettings } from "../clients/settings.js";
-import type { Settings } from "../configs/node-config.js";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import type { BrokerProcess } from "../../src/cluster/broker-process.ts";
+import type { BrokerCommand } from "../../src/cluster/engine.ts";
+import type { BrokerPlan } from "../../src/cluster/plan.ts";
+import type { ClientSettings } from "../clients/settings.ts";
+import type { Settings } from "../configs/node-config.ts";
 
 export const SITE_NAMES = ["namespaces", "loopback"] as const;
 export type SiteName = (typeof SITE_NAMES)[number];

@@ -1,12 +1,12 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { DEFAULT_OPTIONS, LocalCluster } from "../../src/cluster/local-cluster.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { withAdmin } from "../../test/support/cluster.js";
-import { type Outcome, startMain } from "../../test/support/main-process.js";
-import { readCommittedState } from "../final-state.js";
-import type { Testbed } from "../testbed.js";
+import { DEFAULT_OPTIONS, LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { withAdmin } from "../../test/support/cluster.ts";
+import { type Outcome, startMain } from "../../test/support/main-process.ts";
+import { readCommittedState } from "../final-state.ts";
+import type { Testbed } from "../testbed.ts";
 
 const KEPT_BACKUPS = 3;
 

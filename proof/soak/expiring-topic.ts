@@ -1,10 +1,10 @@
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { topicExists } from "../../src/admin/lookups.js";
-import { EARLIEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { BROKER_IDS, type Testbed } from "../testbed.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { topicExists } from "../../src/admin/lookups.ts";
+import { EARLIEST, offsetsAt } from "../../src/admin/records/partition-offsets.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { BROKER_IDS, type Testbed } from "../testbed.ts";
 
 const TOPIC = "expiring";
 const SEGMENT_BYTES = 4 * 2 ** 20;

@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
-import { residentMegabytes } from "../../test/support/resident-memory.js";
-import { median } from "../../test/support/statistics.js";
+import { residentMegabytes } from "../../test/support/resident-memory.ts";
+import { median } from "../../test/support/statistics.ts";
 
 /** A shorter soak is not judged, because the heap is still growing to its working size. */
 const MIN_JUDGED_MINUTES = 30;

@@ -1,19 +1,19 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { EngineName } from "../../src/cluster/engine.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { COMPACTED_TOPIC, compactedConfigs, untilCompacted } from "../compaction.js";
-import { SOAK_MEMORY_MEGABYTES } from "../configs/overrides.js";
-import { type Experiment, guideWithOverrides } from "../experiment.js";
-import type { Fault } from "../faults/fault.js";
-import { ROLLING_UPGRADE } from "../faults/operations.js";
-import { readLog } from "../final-state.js";
-import { injectAndHeal, leaveClusterHealthy, untilProgress } from "../round.js";
-import type { Scenario } from "../scenarios.js";
-import { BROKER_IDS, type Configuration, type Testbed } from "../testbed.js";
-import { Backups } from "./backups.js";
-import { ExpiringTopic } from "./expiring-topic.js";
-import { findLeaks, peakMegabytes, type Sample, sampleProcess } from "./resources.js";
-import { StandbySite } from "./standby-site.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { COMPACTED_TOPIC, compactedConfigs, untilCompacted } from "../compaction.ts";
+import { SOAK_MEMORY_MEGABYTES } from "../configs/overrides.ts";
+import { type Experiment, guideWithOverrides } from "../experiment.ts";
+import type { Fault } from "../faults/fault.ts";
+import { ROLLING_UPGRADE } from "../faults/operations.ts";
+import { readLog } from "../final-state.ts";
+import { injectAndHeal, leaveClusterHealthy, untilProgress } from "../round.ts";
+import type { Scenario } from "../scenarios.ts";
+import { BROKER_IDS, type Configuration, type Testbed } from "../testbed.ts";
+import { Backups } from "./backups.ts";
+import { ExpiringTopic } from "./expiring-topic.ts";
+import { findLeaks, peakMegabytes, type Sample, sampleProcess } from "./resources.ts";
+import { StandbySite } from "./standby-site.ts";
 
 /** The broker that is never a victim, so that it shows leaks. */
 export const SPARED = 1;

@@ -1,17 +1,17 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { Admin } from "../../src/admin/admin.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { brokerSettings, newSecurity } from "../../src/cluster/security/cluster-security.js";
-import type { SeededRandom } from "../../src/core/base/random.js";
-import { Holdfast } from "../../src/index.js";
-import { untilServing, withAdmin } from "../../test/support/cluster.js";
-import { type Running, startMain } from "../../test/support/main-process.js";
-import { killRunning, newSite, StandbyNodes } from "../../test/support/standby-nodes.js";
-import { checkMoment, type RestoredMoment } from "../checker/moment.js";
-import { readCommittedState } from "../final-state.js";
-import { BROKER_IDS, PATIENCE_MS, type Testbed } from "../testbed.js";
-import { accessOptions, requireSuccess } from "./backups.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { brokerSettings, newSecurity } from "../../src/cluster/security/cluster-security.ts";
+import type { SeededRandom } from "../../src/core/base/random.ts";
+import { Holdfast } from "../../src/index.ts";
+import { untilServing, withAdmin } from "../../test/support/cluster.ts";
+import { type Running, startMain } from "../../test/support/main-process.ts";
+import { killRunning, newSite, StandbyNodes } from "../../test/support/standby-nodes.ts";
+import { checkMoment, type RestoredMoment } from "../checker/moment.ts";
+import { readCommittedState } from "../final-state.ts";
+import { BROKER_IDS, PATIENCE_MS, type Testbed } from "../testbed.ts";
+import { accessOptions, requireSuccess } from "./backups.ts";
 
 const RANDOM_MOMENTS = 10;
 

@@ -2,14 +2,14 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { EngineName } from "../../src/cluster/engine.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { compactedConfigs, untilCompacted } from "../compaction.js";
-import { type Experiment, guideWithOverrides } from "../experiment.js";
-import { ledBy, spreadLeaders, untilInSync } from "../replicas.js";
-import { INJECTOR, untilProgress, untilWrites } from "../round.js";
-import { BROKER_IDS, type Configuration, type Testbed } from "../testbed.js";
-import { type FileSystem, Volume } from "./volume.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { compactedConfigs, untilCompacted } from "../compaction.ts";
+import { type Experiment, guideWithOverrides } from "../experiment.ts";
+import { ledBy, spreadLeaders, untilInSync } from "../replicas.ts";
+import { INJECTOR, untilProgress, untilWrites } from "../round.ts";
+import { BROKER_IDS, type Configuration, type Testbed } from "../testbed.ts";
+import { type FileSystem, Volume } from "./volume.ts";
 
 /** Longest time between a write-back and the cut, and between the starts of two brokers, in ms. */
 const MAX_DELAY_MS = 800;
@@ -66,7 +66,7 @@ export class VolumeRounds implements Experiment {
       rmSync(plan.dataDir, { recursive: true, force: true });
       symlinkSync(join(volume.path, "data"), plan.dataDir);
       environment.PROOF_BOOT_ID = randomUUID();
-      environment.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("boot-id.js", import.meta.url)}`;
+      environment.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("boot-id.ts", import.meta.url)}`;
     }
   }
 

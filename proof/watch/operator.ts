@@ -1,12 +1,12 @@
 import { statfsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Admin } from "../../src/admin/admin.js";
-import { reportApplications } from "../../src/admin/applications/applications.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { messageOf, NoResponseFailure } from "../../src/runtime/failure.js";
-import { FIRING_MS, type Prometheus } from "./prometheus.js";
-import { missingSigns, type Sighting, type Signs, sightingText, signsOf, wrongBlame } from "./signs.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { reportApplications } from "../../src/admin/applications/applications.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { messageOf, NoResponseFailure } from "../../src/runtime/failure.ts";
+import { FIRING_MS, type Prometheus } from "./prometheus.ts";
+import { missingSigns, type Sighting, type Signs, sightingText, signsOf, wrongBlame } from "./signs.ts";
 
 const LOOK_MS = 1500;
 /** Share of free space below which the machine's own disk may be reported as low. */

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { repositoryRoot } from "../../test/support/repository.js";
-import type { Sighting } from "./signs.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { repositoryRoot } from "../../test/support/repository.ts";
+import type { Sighting } from "./signs.ts";
 
 const SCRAPE_SECONDS = 2;
 const EVALUATION_SECONDS = 1;

@@ -1,4 +1,4 @@
-import { CAUSES, type Cause } from "../../src/core/server/health/findings.js";
+import { CAUSES, type Cause } from "../../src/core/server/health/findings.ts";
 
 /** What `status` and Prometheus must show. A sign that names a node must name each culprit. */
 export interface Signs {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { afterEach, test } from "node:test";
-import { Apis } from "../core/protocol/apis.js";
-import { decodeRequestHeader, encodeResponse, FrameReader } from "../core/protocol/frames.js";
-import { Admin } from "./admin.js";
-import { BrokerLink } from "./client/broker-link.js";
-import { THIS_PROCESS } from "./client/this-process.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { decodeRequestHeader, encodeResponse, FrameReader } from "../core/protocol/frames.ts";
+import { Admin } from "./admin.ts";
+import { BrokerLink } from "./client/broker-link.ts";
+import { THIS_PROCESS } from "./client/this-process.ts";
 
 /**
  * A simulated broker that only responds to ApiVersions and Metadata. Its Metadata response contains

@@ -1,17 +1,17 @@
-import { type Api, Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import type { MetadataResponse } from "../core/protocol/messages/03-metadata.js";
-import type { DescribeQuorumResponse } from "../core/protocol/messages/55-describe-quorum.js";
-import type { Input } from "../core/protocol/schema.js";
-import { Failure, NoResponseFailure } from "../runtime/failure.js";
-import type { Right } from "./access/rights.js";
-import { parseBootstrapServers } from "./client/addresses.js";
-import { type Address, BrokerLink, type ResponseOf } from "./client/broker-link.js";
-import type { ClientRuntime, ScheduledCall } from "./client/client-runtime.js";
-import { unreachableFailure } from "./client/connection-advice.js";
-import { newestMetadata } from "./client/metadata-views.js";
-import { THIS_PROCESS } from "./client/this-process.js";
-import { errorFailure } from "./error-failure.js";
+import { type Api, Apis } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import type { MetadataResponse } from "../core/protocol/messages/03-metadata.ts";
+import type { DescribeQuorumResponse } from "../core/protocol/messages/55-describe-quorum.ts";
+import type { Input } from "../core/protocol/schema.ts";
+import { Failure, NoResponseFailure } from "../runtime/failure.ts";
+import type { Right } from "./access/rights.ts";
+import { parseBootstrapServers } from "./client/addresses.ts";
+import { type Address, BrokerLink, type ResponseOf } from "./client/broker-link.ts";
+import type { ClientRuntime, ScheduledCall } from "./client/client-runtime.ts";
+import { unreachableFailure } from "./client/connection-advice.ts";
+import { newestMetadata } from "./client/metadata-views.ts";
+import { THIS_PROCESS } from "./client/this-process.ts";
+import { errorFailure } from "./error-failure.ts";
 
 /**
  * Response timeout, in ms. It is needed because a paused broker accepts connections but never

@@ -1,12 +1,12 @@
-import { offsetsText } from "../core/base/offset-ranges.js";
-import { groupPartitionsByTopic, type TopicPartition } from "../core/base/topic-partition.js";
-import { Apis } from "../core/protocol/apis.js";
-import type { DescribeLogDirsResponse } from "../core/protocol/messages/35-describe-log-dirs.js";
-import { type Finding, finding } from "../core/server/health/findings.js";
-import { COPY_KINDS, type CopyKind, type RetainedCopy, summaryOf } from "../core/storage/retained/retained-copy.js";
-import { Failure } from "../runtime/failure.js";
-import type { Admin } from "./admin.js";
-import type { ClusterStatus, ReplicaEvidence } from "./reports.js";
+import { offsetsText } from "../core/base/offset-ranges.ts";
+import { groupPartitionsByTopic, type TopicPartition } from "../core/base/topic-partition.ts";
+import { Apis } from "../core/protocol/apis.ts";
+import type { DescribeLogDirsResponse } from "../core/protocol/messages/35-describe-log-dirs.ts";
+import { type Finding, finding } from "../core/server/health/findings.ts";
+import { COPY_KINDS, type CopyKind, type RetainedCopy, summaryOf } from "../core/storage/retained/retained-copy.ts";
+import { Failure } from "../runtime/failure.ts";
+import type { Admin } from "./admin.ts";
+import type { ClusterStatus, ReplicaEvidence } from "./reports.ts";
 
 export type BrokerHealth = NonNullable<DescribeLogDirsResponse["health"]>;
 export type ReplicaHealth = BrokerHealth["replicas"][number];

@@ -1,11 +1,11 @@
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import type { MetadataResponse } from "../core/protocol/messages/03-metadata.js";
-import { Failure } from "../runtime/failure.js";
-import { BrokerLink } from "./client/broker-link.js";
-import type { ClientRuntime } from "./client/client-runtime.js";
-import { unfencedBrokers } from "./client/metadata-views.js";
-import { isDeleted } from "./every-broker.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import type { MetadataResponse } from "../core/protocol/messages/03-metadata.ts";
+import { Failure } from "../runtime/failure.ts";
+import { BrokerLink } from "./client/broker-link.ts";
+import type { ClientRuntime } from "./client/client-runtime.ts";
+import { unfencedBrokers } from "./client/metadata-views.ts";
+import { isDeleted } from "./every-broker.ts";
 
 const RESPONSE_TIMEOUT_MS = 2_000;
 

@@ -1,8 +1,8 @@
 import type { Agent } from "node:http";
-import { type ClockSample, combineSamples } from "../core/base/clock-bounds.js";
-import { nodeHttp } from "../runtime/http/node-http.js";
-import { monotonicNs } from "../runtime/time/real-time.js";
-import type { Address } from "./client/broker-link.js";
+import { type ClockSample, combineSamples } from "../core/base/clock-bounds.ts";
+import { nodeHttp } from "../runtime/http/node-http.ts";
+import { monotonicNs } from "../runtime/time/real-time.ts";
+import type { Address } from "./client/broker-link.ts";
 
 /**
  * A reading of the clock that a broker uses to timestamp its events, compared with this process's

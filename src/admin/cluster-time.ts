@@ -1,4 +1,4 @@
-import { type Admin, findController } from "./admin.js";
+import { type Admin, findController } from "./admin.ts";
 
 /**
  * Returns the brokers' current time, including skipped time, in ms since 1970. The value is the

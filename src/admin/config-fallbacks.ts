@@ -1,7 +1,7 @@
-import { Apis } from "../core/protocol/apis.js";
-import { type Admin, connectToBroker } from "./admin.js";
-import { configEntries, type Resource } from "./configs.js";
-import type { ConfigEntry } from "./reports.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { type Admin, connectToBroker } from "./admin.ts";
+import { configEntries, type Resource } from "./configs.ts";
+import type { ConfigEntry } from "./reports.ts";
 
 /** Protocol codes of each resource type, and of the source of its own configs. */
 const CODES = {

@@ -1,12 +1,12 @@
-import { Apis, type ResponseOf } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { onCluster, onGroup, onTopic } from "./access/rights.js";
-import { type Admin, connectToBroker, throwIfError } from "./admin.js";
-import type { BrokerLink } from "./client/broker-link.js";
-import { UnsupportedFailure } from "./client/kafka-releases.js";
-import { topicNotFound } from "./error-failure.js";
-import type { ConfigEntry } from "./reports.js";
+import { Apis, type ResponseOf } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { onCluster, onGroup, onTopic } from "./access/rights.ts";
+import { type Admin, connectToBroker, throwIfError } from "./admin.ts";
+import type { BrokerLink } from "./client/broker-link.ts";
+import { UnsupportedFailure } from "./client/kafka-releases.ts";
+import { topicNotFound } from "./error-failure.ts";
+import type { ConfigEntry } from "./reports.ts";
 
 /** Protocol codes of the resource types that have configs. */
 export const RESOURCE_TYPES = { topic: 2, broker: 4, "broker-logger": 8, "client-metrics": 16, group: 32 } as const;

@@ -1,13 +1,13 @@
-import { nameOf } from "../core/base/topic-partition.js";
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { MOVE_RATE_CONFIG } from "../core/replication/throttles/replication-throttles.js";
-import { Failure } from "../runtime/failure.js";
-import { DeniedFailure, onCluster } from "./access/rights.js";
-import { type Admin, throwIfError } from "./admin.js";
-import { alterConfigs, describeConfigs } from "./configs.js";
-import { describeLogDirectories, type LogDirectory } from "./log-directories.js";
-import { ClusterLogs, OUTAGE_LIMIT_MS, POLL_MS, REPORT_MS } from "./reassignments/progress.js";
+import { nameOf } from "../core/base/topic-partition.ts";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { MOVE_RATE_CONFIG } from "../core/replication/throttles/replication-throttles.ts";
+import { Failure } from "../runtime/failure.ts";
+import { DeniedFailure, onCluster } from "./access/rights.ts";
+import { type Admin, throwIfError } from "./admin.ts";
+import { alterConfigs, describeConfigs } from "./configs.ts";
+import { describeLogDirectories, type LogDirectory } from "./log-directories.ts";
+import { ClusterLogs, OUTAGE_LIMIT_MS, POLL_MS, REPORT_MS } from "./reassignments/progress.ts";
 
 /** Longest wait for a broker to apply a rate, and the interval between the looks, in ms. */
 const RATE_WAIT_MS = 5000;

@@ -1,6 +1,6 @@
-import { ErrorCode, type ErrorName, errorMessage, errorName } from "../core/protocol/errors.js";
-import { Failure, type FailureCode } from "../runtime/failure.js";
-import { DeniedFailure, deniedRight, type Right } from "./access/rights.js";
+import { ErrorCode, type ErrorName, errorMessage, errorName } from "../core/protocol/errors.ts";
+import { Failure, type FailureCode } from "../runtime/failure.ts";
+import { DeniedFailure, deniedRight, type Right } from "./access/rights.ts";
 
 /**
  * Returns the `Failure` for an error code in a response. Its message begins with `what`. `needs`

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { EventSource, type EventSourceOptions, type StreamedEvent } from "./event-source.js";
+import { EventSource, type EventSourceOptions, type StreamedEvent } from "./event-source.ts";
 
 /**
  * Connects an `EventSource` to a server that responds by calling `serve`. `calls` records the calls

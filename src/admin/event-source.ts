@@ -1,9 +1,9 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
-import type { EventScope } from "../core/base/events.js";
-import { Failure, messageOf } from "../runtime/failure.js";
-import { nodeHttp } from "../runtime/http/node-http.js";
-import { clearTimeout, setTimeout } from "../runtime/time/real-time.js";
-import type { Address } from "./client/broker-link.js";
+import type { EventScope } from "../core/base/events.ts";
+import { Failure, messageOf } from "../runtime/failure.ts";
+import { nodeHttp } from "../runtime/http/node-http.ts";
+import { clearTimeout, setTimeout } from "../runtime/time/real-time.ts";
+import type { Address } from "./client/broker-link.ts";
 
 /**
  * An event from a broker's `/events`. The other fields depend on `kind`. `tNs`, if present, is the

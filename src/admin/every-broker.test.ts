@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isInSync } from "./every-broker.js";
+import { isInSync } from "./every-broker.ts";
 
 test("a topic is in sync only if each partition has a leader and all its replicas are in the ISR", () => {
   const check = (leaderId: number, isrNodes: number[]): boolean => {

@@ -1,8 +1,8 @@
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import type { MetadataResponse } from "../core/protocol/messages/03-metadata.js";
-import { Failure } from "../runtime/failure.js";
-import type { Admin } from "./admin.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import type { MetadataResponse } from "../core/protocol/messages/03-metadata.ts";
+import { Failure } from "../runtime/failure.ts";
+import type { Admin } from "./admin.ts";
 
 type TopicMetadata = MetadataResponse["topics"][number];
 

@@ -1,7 +1,7 @@
-import { Apis } from "../core/protocol/apis.js";
-import type { Admin } from "./admin.js";
-import type { HttpAddress } from "./client/broker-link.js";
-import { probeClock } from "./clock-probe.js";
+import { Apis } from "../core/protocol/apis.ts";
+import type { Admin } from "./admin.ts";
+import type { HttpAddress } from "./client/broker-link.ts";
+import { probeClock } from "./clock-probe.ts";
 
 const TIMEOUT_MS = 3_000;
 const FIRST_VERSION = 2;

@@ -1,10 +1,10 @@
 // The questions that `holdfast doctor` asks before a move from Apache Kafka.
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { onCluster, onTopic } from "./access/rights.js";
-import { type Admin, throwIfError } from "./admin.js";
-import { fetchVersions } from "./client/broker-versions.js";
-import { RESOURCE_TYPES, SOURCES } from "./configs.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { onCluster, onTopic } from "./access/rights.ts";
+import { type Admin, throwIfError } from "./admin.ts";
+import { fetchVersions } from "./client/broker-versions.ts";
+import { RESOURCE_TYPES, SOURCES } from "./configs.ts";
 
 /** Values by name; null for one that the broker hides. */
 export type Values = Record<string, string | null>;

@@ -1,8 +1,8 @@
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { onCluster } from "./access/rights.js";
-import { throwIfError } from "./admin.js";
-import type { BrokerLink } from "./client/broker-link.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { onCluster } from "./access/rights.ts";
+import { throwIfError } from "./admin.ts";
+import type { BrokerLink } from "./client/broker-link.ts";
 
 const TIMEOUT_MS = 3_000;
 

@@ -1,10 +1,10 @@
 // Looks up topics and groups that may not exist, without mistaking other errors for their absence.
 
-import { ErrorCode } from "../core/protocol/errors.js";
-import { Failure } from "../runtime/failure.js";
-import type { Admin } from "./admin.js";
-import { describeGroupWithoutLags } from "./groups/group-description.js";
-import { groupNotFound } from "./groups/groups.js";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { Failure } from "../runtime/failure.ts";
+import type { Admin } from "./admin.ts";
+import { describeGroupWithoutLags } from "./groups/group-description.ts";
+import { groupNotFound } from "./groups/groups.ts";
 
 /** Returns false only if the brokers report that the topic does not exist, or cannot exist. */
 export async function topicExists(admin: Admin, topic: string): Promise<boolean> {

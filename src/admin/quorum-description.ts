@@ -1,11 +1,11 @@
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../core/protocol/errors.js";
-import type { DescribeQuorumResponse } from "../core/protocol/messages/55-describe-quorum.js";
-import { NoResponseFailure } from "../runtime/failure.js";
-import { onCluster } from "./access/rights.js";
-import { type QuorumView, throwIfError } from "./admin.js";
-import { type Address, BrokerLink } from "./client/broker-link.js";
-import type { ClientRuntime } from "./client/client-runtime.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../core/protocol/errors.ts";
+import type { DescribeQuorumResponse } from "../core/protocol/messages/55-describe-quorum.ts";
+import { NoResponseFailure } from "../runtime/failure.ts";
+import { onCluster } from "./access/rights.ts";
+import { type QuorumView, throwIfError } from "./admin.ts";
+import { type Address, BrokerLink } from "./client/broker-link.ts";
+import type { ClientRuntime } from "./client/client-runtime.ts";
 
 const RESPONSE_TIMEOUT_MS = 5_000;
 const EndpointType = { broker: 1, controller: 2 } as const;

@@ -1,12 +1,12 @@
-import { hostPortText } from "../core/base/network-address.js";
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../core/protocol/errors.js";
-import { Failure, messageOf } from "../runtime/failure.js";
-import { setTimeout, wallMs } from "../runtime/time/real-time.js";
-import { type Address, BrokerLink } from "./client/broker-link.js";
-import type { ClientRuntime } from "./client/client-runtime.js";
-import { unfencedBrokers } from "./client/metadata-views.js";
-import type { TopicSpec } from "./topics/topic-spec.js";
+import { hostPortText } from "../core/base/network-address.ts";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../core/protocol/errors.ts";
+import { Failure, messageOf } from "../runtime/failure.ts";
+import { setTimeout, wallMs } from "../runtime/time/real-time.ts";
+import { type Address, BrokerLink } from "./client/broker-link.ts";
+import type { ClientRuntime } from "./client/client-runtime.ts";
+import { unfencedBrokers } from "./client/metadata-views.ts";
+import type { TopicSpec } from "./topics/topic-spec.ts";
 
 export interface ReadinessOptions {
   /** Client runtime with credentials, if the brokers require authentication. */

@@ -1,7 +1,7 @@
 // Types for cluster reports. This file has no code, so that the console's pages can use it.
 
-import type { OffsetRange } from "../core/base/offset-ranges.js";
-import type { CopyKind } from "../core/storage/retained/retained-copy.js";
+import type { OffsetRange } from "../core/base/offset-ranges.ts";
+import type { CopyKind } from "../core/storage/retained/retained-copy.ts";
 
 export interface ClusterStatus {
   readonly clusterId: string;
@@ -449,7 +449,7 @@ export interface RecordDeletion {
   readonly before: number;
 }
 
-export type { Explanation } from "./why/why-report.js";
+export type { Explanation } from "./why/why-report.ts";
 
 /** A transaction whose commit or abort has not completed. */
 export interface TransactionReport {

@@ -1,11 +1,11 @@
-import { Apis } from "../core/protocol/apis.js";
-import { COPY_KINDS, isSetAside } from "../core/storage/retained/retained-copy.js";
-import { Failure } from "../runtime/failure.js";
-import { onCluster, onTopic } from "./access/rights.js";
-import { type Admin, throwIfError } from "./admin.js";
-import { copiesIn, fetchHealth } from "./broker-health.js";
-import { registeredBrokers } from "./reassignments/brokers.js";
-import type { CopyCommands, CopyList, ListedCopy } from "./undo-reports.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { COPY_KINDS, isSetAside } from "../core/storage/retained/retained-copy.ts";
+import { Failure } from "../runtime/failure.ts";
+import { onCluster, onTopic } from "./access/rights.ts";
+import { type Admin, throwIfError } from "./admin.ts";
+import { copiesIn, fetchHealth } from "./broker-health.ts";
+import { registeredBrokers } from "./reassignments/brokers.ts";
+import type { CopyCommands, CopyList, ListedCopy } from "./undo-reports.ts";
 
 const TIMEOUT_MS = 10_000;
 

@@ -1,7 +1,7 @@
-import { Apis } from "../core/protocol/apis.js";
-import { Failure, NoResponseFailure } from "../runtime/failure.js";
-import { onCluster } from "./access/rights.js";
-import { type Admin, throwIfError } from "./admin.js";
+import { Apis } from "../core/protocol/apis.ts";
+import { Failure, NoResponseFailure } from "../runtime/failure.ts";
+import { onCluster } from "./access/rights.ts";
+import { type Admin, throwIfError } from "./admin.ts";
 
 /** A broker may have to finish another check first, and each step of a check has its own timeout. */
 const TIMEOUT_MS = 20_000;

@@ -1,18 +1,18 @@
-import { nameOf } from "../core/base/topic-partition.js";
-import { Apis } from "../core/protocol/apis.js";
-import { assessCluster, laggingVoters, type PartitionFacts } from "../core/server/health/cluster-findings.js";
-import { abbreviate, type Finding, finding, unstartableNodes } from "../core/server/health/findings.js";
-import { controllerWait } from "../core/server/health/waits.js";
-import { onCluster, rightText } from "./access/rights.js";
-import { type Admin, type ControllerView, findController, type QuorumView } from "./admin.js";
-import { hidesTopics, mixedDurabilityFindings, summarizeDamage, summarizeDisks } from "./broker-health.js";
-import type { BrokerLink } from "./client/broker-link.js";
-import { unfencedBrokers } from "./client/metadata-views.js";
-import { type BrokerAddress, fetchReports } from "./health/broker-reports.js";
-import { surveyPartitions } from "./health/partition-facts.js";
-import { partitionMove, progressOf } from "./health/planned-work.js";
-import { ordered, summarize } from "./health/summary.js";
-import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
+import { nameOf } from "../core/base/topic-partition.ts";
+import { Apis } from "../core/protocol/apis.ts";
+import { assessCluster, laggingVoters, type PartitionFacts } from "../core/server/health/cluster-findings.ts";
+import { abbreviate, type Finding, finding, unstartableNodes } from "../core/server/health/findings.ts";
+import { controllerWait } from "../core/server/health/waits.ts";
+import { onCluster, rightText } from "./access/rights.ts";
+import { type Admin, type ControllerView, findController, type QuorumView } from "./admin.ts";
+import { hidesTopics, mixedDurabilityFindings, summarizeDamage, summarizeDisks } from "./broker-health.ts";
+import type { BrokerLink } from "./client/broker-link.ts";
+import { unfencedBrokers } from "./client/metadata-views.ts";
+import { type BrokerAddress, fetchReports } from "./health/broker-reports.ts";
+import { surveyPartitions } from "./health/partition-facts.ts";
+import { partitionMove, progressOf } from "./health/planned-work.ts";
+import { ordered, summarize } from "./health/summary.ts";
+import type { ClusterStatus, Loss, TopicReport } from "./reports.ts";
 
 /** First version of DescribeCluster that includes fenced brokers. */
 const FIRST_VERSION_WITH_FENCED = 2;

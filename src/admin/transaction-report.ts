@@ -1,8 +1,8 @@
-import { nameOf } from "../core/base/topic-partition.js";
-import type { Admin } from "./admin.js";
-import { clusterTimeMs } from "./cluster-time.js";
-import { logOffsets } from "./records/partition-offsets.js";
-import type { TransactionReport, TransactionsReport } from "./reports.js";
+import { nameOf } from "../core/base/topic-partition.ts";
+import type { Admin } from "./admin.ts";
+import { clusterTimeMs } from "./cluster-time.ts";
+import { logOffsets } from "./records/partition-offsets.ts";
+import type { TransactionReport, TransactionsReport } from "./reports.ts";
 import {
   describeTransactions,
   listTransactions,
@@ -11,7 +11,7 @@ import {
   openTransactions,
   ownerKey,
   type TransactionDescription,
-} from "./transactions.js";
+} from "./transactions.ts";
 
 /** Maximum number of transactions to describe. Further transactions are only counted. */
 const MAX_DESCRIBED_TRANSACTIONS = 200;

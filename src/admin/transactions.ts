@@ -1,15 +1,15 @@
-import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, isRetriable } from "../core/protocol/errors.js";
-import { Failure } from "../runtime/failure.js";
-import { DeniedFailure, onCluster, onTopic, onTransactionalId } from "./access/rights.js";
-import { requireTopicRight } from "./access/topic-rights.js";
-import { type Admin, throwIfError } from "./admin.js";
-import type { BrokerLink } from "./client/broker-link.js";
-import { clusterTimeMs } from "./cluster-time.js";
-import { configEntries } from "./configs.js";
-import { errorFailure, topicNotFound } from "./error-failure.js";
-import { coordinatorOf, findCoordinator, retry } from "./groups/groups.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.ts";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode, isRetriable } from "../core/protocol/errors.ts";
+import { Failure } from "../runtime/failure.ts";
+import { DeniedFailure, onCluster, onTopic, onTransactionalId } from "./access/rights.ts";
+import { requireTopicRight } from "./access/topic-rights.ts";
+import { type Admin, throwIfError } from "./admin.ts";
+import type { BrokerLink } from "./client/broker-link.ts";
+import { clusterTimeMs } from "./cluster-time.ts";
+import { configEntries } from "./configs.ts";
+import { errorFailure, topicNotFound } from "./error-failure.ts";
+import { coordinatorOf, findCoordinator, retry } from "./groups/groups.ts";
 
 export interface TransactionListing {
   readonly transactionalId: string;

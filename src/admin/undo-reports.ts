@@ -1,5 +1,5 @@
-import type { RetainedCopy } from "../core/storage/retained/retained-copy.js";
-import type { MissingRecords } from "../core/undo/missing.js";
+import type { RetainedCopy } from "../core/storage/retained/retained-copy.ts";
+import type { MissingRecords } from "../core/undo/missing.ts";
 
 /** Something that a request has destroyed, and that can be restored. */
 export interface UndoEntry {

@@ -1,9 +1,9 @@
-import { Apis, type RequestOf, type ResponseOf } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage } from "../core/protocol/errors.js";
-import { Failure, NoResponseFailure } from "../runtime/failure.js";
-import type { Admin } from "./admin.js";
-import type { BrokerLink } from "./client/broker-link.js";
-import type { UndoEntry, UndoList, UndoProgress, UndoResult } from "./undo-reports.js";
+import { Apis, type RequestOf, type ResponseOf } from "../core/protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../core/protocol/errors.ts";
+import { Failure, NoResponseFailure } from "../runtime/failure.ts";
+import type { Admin } from "./admin.ts";
+import type { BrokerLink } from "./client/broker-link.ts";
+import type { UndoEntry, UndoList, UndoProgress, UndoResult } from "./undo-reports.ts";
 
 export type { UndoEntry, UndoList, UndoProgress, UndoResult };
 

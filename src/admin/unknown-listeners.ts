@@ -1,6 +1,6 @@
-import { Failure } from "../runtime/failure.js";
-import type { Admin } from "./admin.js";
-import { type ConfigChange, configEntries, type Resource } from "./configs.js";
+import { Failure } from "../runtime/failure.ts";
+import type { Admin } from "./admin.ts";
+import { type ConfigChange, configEntries, type Resource } from "./configs.ts";
 
 const LISTENER_PREFIX = "listener.name.";
 

@@ -1,22 +1,22 @@
-import { checkedBatches } from "../admin/backup/batches.js";
-import { derivedUuid, type Manifest } from "../admin/backup/manifest.js";
-import type { RecordPorts } from "../admin/client/client-runtime.js";
-import { recordPorts } from "../admin/client/record-ports.js";
-import { nameOf } from "../core/base/topic-partition.js";
-import { REMOTE_METADATA_TOPIC } from "../core/config/tiered-storage.js";
-import { isInternalTopic } from "../core/metadata/coordinator-types.js";
-import { ConfigResource, type MetadataImage } from "../core/metadata/image.js";
-import { imageFromSnapshot, snapshotRecords } from "../core/metadata/snapshot.js";
-import { isTieredTopic } from "../core/metadata/tiered-topics.js";
-import type { Digest } from "../core/ports/index.js";
-import { baseOffset, lastOffset } from "../core/protocol/records/batch.js";
-import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { inParallel } from "./parallel.js";
-import { DAMAGE_ADVICE, Repository } from "./repository.js";
-import { requireRestorable } from "./restored-records.js";
-import { type LogTarget, SavedCluster } from "./saved-cluster.js";
-import type { BackupStore } from "./store.js";
+import { checkedBatches } from "../admin/backup/batches.ts";
+import { derivedUuid, type Manifest } from "../admin/backup/manifest.ts";
+import type { RecordPorts } from "../admin/client/client-runtime.ts";
+import { recordPorts } from "../admin/client/record-ports.ts";
+import { nameOf } from "../core/base/topic-partition.ts";
+import { REMOTE_METADATA_TOPIC } from "../core/config/tiered-storage.ts";
+import { isInternalTopic } from "../core/metadata/coordinator-types.ts";
+import { ConfigResource, type MetadataImage } from "../core/metadata/image.ts";
+import { imageFromSnapshot, snapshotRecords } from "../core/metadata/snapshot.ts";
+import { isTieredTopic } from "../core/metadata/tiered-topics.ts";
+import type { Digest } from "../core/ports/index.ts";
+import { baseOffset, lastOffset } from "../core/protocol/records/batch.ts";
+import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { inParallel } from "./parallel.ts";
+import { DAMAGE_ADVICE, Repository } from "./repository.ts";
+import { requireRestorable } from "./restored-records.ts";
+import { type LogTarget, SavedCluster } from "./saved-cluster.ts";
+import type { BackupStore } from "./store.ts";
 
 /** One backup, opened for reading. */
 export class Backup extends SavedCluster<Manifest> {

@@ -3,17 +3,17 @@ import { existsSync, readlinkSync, type Stats, statSync } from "node:fs";
 import { lchown, readdir, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { basename, join, resolve } from "node:path";
-import { asFailure } from "../cluster/system-failure.js";
-import { isOutOfSpace } from "../core/base/system-error.js";
-import type { DiskLock } from "../core/ports/index.js";
-import { lockDirectory } from "../runtime/disk/directory-lock.js";
-import { makeDirectoriesDurably } from "../runtime/disk/durable-files.js";
-import { Failure, messageOf } from "../runtime/failure.js";
-import { DirectoryObjects, unless } from "../runtime/objects/directory-objects.js";
-import { clearInterval, setInterval } from "../runtime/time/real-time.js";
-import { ObjectBackups } from "./object-backups.js";
-import { ownerOfManifests } from "./repository.js";
-import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, MANIFESTS, PlaceFull, PlaceGone, STAMP } from "./store.js";
+import { asFailure } from "../cluster/system-failure.ts";
+import { isOutOfSpace } from "../core/base/system-error.ts";
+import type { DiskLock } from "../core/ports/index.ts";
+import { lockDirectory } from "../runtime/disk/directory-lock.ts";
+import { makeDirectoriesDurably } from "../runtime/disk/durable-files.ts";
+import { Failure, messageOf } from "../runtime/failure.ts";
+import { DirectoryObjects, unless } from "../runtime/objects/directory-objects.ts";
+import { clearInterval, setInterval } from "../runtime/time/real-time.ts";
+import { ObjectBackups } from "./object-backups.ts";
+import { ownerOfManifests } from "./repository.ts";
+import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, MANIFESTS, PlaceFull, PlaceGone, STAMP } from "./store.ts";
 
 const NETWORK_NAMESPACE = "/proc/self/ns/net";
 

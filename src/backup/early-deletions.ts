@@ -1,14 +1,14 @@
-import { checkedBatches } from "../admin/backup/batches.js";
-import type { Cut } from "../admin/backup/cut.js";
-import { keyOf, type Manifest, type SavedLog, sizeOf } from "../admin/backup/manifest.js";
-import { nameOf } from "../core/base/topic-partition.js";
-import { SHARE_COORDINATOR } from "../core/metadata/coordinator-types.js";
-import { ConfigResource, type MetadataImage } from "../core/metadata/image.js";
-import { hasClusterHold } from "../core/metadata/retention-hold.js";
-import { baseOffset, maxTimestamp } from "../core/protocol/records/batch.js";
-import { loadDigest } from "../runtime/codecs/digest.js";
-import { Failure } from "../runtime/failure.js";
-import type { Repository } from "./repository.js";
+import { checkedBatches } from "../admin/backup/batches.ts";
+import type { Cut } from "../admin/backup/cut.ts";
+import { keyOf, type Manifest, type SavedLog, sizeOf } from "../admin/backup/manifest.ts";
+import { nameOf } from "../core/base/topic-partition.ts";
+import { SHARE_COORDINATOR } from "../core/metadata/coordinator-types.ts";
+import { ConfigResource, type MetadataImage } from "../core/metadata/image.ts";
+import { hasClusterHold } from "../core/metadata/retention-hold.ts";
+import { baseOffset, maxTimestamp } from "../core/protocol/records/batch.ts";
+import { loadDigest } from "../runtime/codecs/digest.ts";
+import { Failure } from "../runtime/failure.ts";
+import type { Repository } from "./repository.ts";
 
 export interface EarlyDeletion {
   readonly what: string;

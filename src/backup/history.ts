@@ -1,13 +1,13 @@
-import type { Cut } from "../admin/backup/cut.js";
-import type { EarlierLog } from "../admin/backup/log-copy.js";
-import { type Deletion, keyOf, type Loss, type Manifest, type SavedLog } from "../admin/backup/manifest.js";
-import { counted } from "../core/base/text.js";
-import { nameOf } from "../core/base/topic-partition.js";
-import { REMOTE_METADATA_TOPIC } from "../core/config/tiered-storage.js";
-import type { MetadataImage } from "../core/metadata/image.js";
-import { Failure } from "../runtime/failure.js";
-import { findEarlyDeletions } from "./early-deletions.js";
-import type { Repository } from "./repository.js";
+import type { Cut } from "../admin/backup/cut.ts";
+import type { EarlierLog } from "../admin/backup/log-copy.ts";
+import { type Deletion, keyOf, type Loss, type Manifest, type SavedLog } from "../admin/backup/manifest.ts";
+import { counted } from "../core/base/text.ts";
+import { nameOf } from "../core/base/topic-partition.ts";
+import { REMOTE_METADATA_TOPIC } from "../core/config/tiered-storage.ts";
+import type { MetadataImage } from "../core/metadata/image.ts";
+import { Failure } from "../runtime/failure.ts";
+import { findEarlyDeletions } from "./early-deletions.ts";
+import type { Repository } from "./repository.ts";
 
 const MAX_NAMED = 5;
 /** The last time that a `Date` can hold, in ms since 1970. */

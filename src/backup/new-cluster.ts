@@ -1,14 +1,14 @@
-import type { NodeConfig } from "../core/config/node-config.js";
-import type { MetadataImage } from "../core/metadata/image.js";
+import type { NodeConfig } from "../core/config/node-config.ts";
+import type { MetadataImage } from "../core/metadata/image.ts";
 import {
   ALLOW_WEAKER_ACCESS,
   compareWithSource,
   type ProtectionChanges,
-} from "../core/security/recorded-protection.js";
-import type { InitialVoters } from "../core/server/format.js";
-import { abbreviate } from "../core/server/health/findings.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { brokerIdsOf } from "./restored-records.js";
+} from "../core/security/recorded-protection.ts";
+import type { InitialVoters } from "../core/server/format.ts";
+import { abbreviate } from "../core/server/health/findings.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { brokerIdsOf } from "./restored-records.ts";
 
 /** A node into which a saved cluster is written. */
 export interface NewNode {

@@ -1,6 +1,6 @@
-import type { Failure } from "../runtime/failure.js";
-import type { ObjectStore } from "../runtime/objects/object-store.js";
-import type { BackupStore } from "./store.js";
+import type { Failure } from "../runtime/failure.ts";
+import type { ObjectStore } from "../runtime/objects/object-store.ts";
+import type { BackupStore } from "./store.ts";
 
 /** Other names are not ours. */
 export const PLAIN_NAME = /^\w[\w.-]*$/;

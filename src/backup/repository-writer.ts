@@ -1,14 +1,14 @@
 import { randomUUID } from "node:crypto";
-import { encodeManifest, type Manifest, objectsOf, type StoredObject, sha256Of } from "../admin/backup/manifest.js";
-import { assert } from "../core/base/assert.js";
-import { Failure } from "../runtime/failure.js";
-import { inParallel } from "./parallel.js";
-import { manifestName, objectName, ownerOfManifests, Repository, stampOf } from "./repository.js";
-import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.js";
-import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.js";
-import { baseOfChain, type Chain, chainName } from "./rounds/round.js";
-import { Timeline } from "./rounds/timeline.js";
-import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, RETIRED, STAMP } from "./store.js";
+import { encodeManifest, type Manifest, objectsOf, type StoredObject, sha256Of } from "../admin/backup/manifest.ts";
+import { assert } from "../core/base/assert.ts";
+import { Failure } from "../runtime/failure.ts";
+import { inParallel } from "./parallel.ts";
+import { manifestName, objectName, ownerOfManifests, Repository, stampOf } from "./repository.ts";
+import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.ts";
+import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.ts";
+import { baseOfChain, type Chain, chainName } from "./rounds/round.ts";
+import { Timeline } from "./rounds/timeline.ts";
+import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, RETIRED, STAMP } from "./store.ts";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
 const WRITER = ".latest-writer";

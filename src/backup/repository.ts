@@ -1,13 +1,13 @@
-import { type Manifest, parseManifest, type StoredObject, sha256Of } from "../admin/backup/manifest.js";
-import type { MetadataImage } from "../core/metadata/image.js";
-import { imageFromSnapshot } from "../core/metadata/snapshot.js";
-import { ProtocolError } from "../core/protocol/protocol-error.js";
-import { decodeBootstrap } from "../core/server/bootstrap-file.js";
-import { NodeCompression } from "../runtime/codecs/compression.js";
-import { Failure } from "../runtime/failure.js";
-import { inParallel } from "./parallel.js";
-import { baseOfChain, CHAINS, chainName } from "./rounds/round.js";
-import { type BackupStore, MANIFESTS, OBJECTS, RETIRED, STAMP } from "./store.js";
+import { type Manifest, parseManifest, type StoredObject, sha256Of } from "../admin/backup/manifest.ts";
+import type { MetadataImage } from "../core/metadata/image.ts";
+import { imageFromSnapshot } from "../core/metadata/snapshot.ts";
+import { ProtocolError } from "../core/protocol/protocol-error.ts";
+import { decodeBootstrap } from "../core/server/bootstrap-file.ts";
+import { NodeCompression } from "../runtime/codecs/compression.ts";
+import { Failure } from "../runtime/failure.ts";
+import { inParallel } from "./parallel.ts";
+import { baseOfChain, CHAINS, chainName } from "./rounds/round.ts";
+import { type BackupStore, MANIFESTS, OBJECTS, RETIRED, STAMP } from "./store.ts";
 
 const FORMAT = "holdfast-backup";
 const VERSION = 1;

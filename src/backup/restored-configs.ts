@@ -1,9 +1,9 @@
-import { isThrottleOfMove, parseThrottleList } from "../admin/reassignments/throttle-lists.js";
-import { isPortableProperty } from "../cluster/snapshots/portable.js";
-import { ConfigResource, type MetadataImage } from "../core/metadata/image.js";
-import type { MetadataRecord } from "../core/protocol/metadata-records.js";
-import { THROTTLE_CONFIGS } from "../core/replication/throttles/replication-throttles.js";
-import { SEEDED_ACCESS } from "../core/security/configured-access.js";
+import { isThrottleOfMove, parseThrottleList } from "../admin/reassignments/throttle-lists.ts";
+import { isPortableProperty } from "../cluster/snapshots/portable.ts";
+import { ConfigResource, type MetadataImage } from "../core/metadata/image.ts";
+import type { MetadataRecord } from "../core/protocol/metadata-records.ts";
+import { THROTTLE_CONFIGS } from "../core/replication/throttles/replication-throttles.ts";
+import { SEEDED_ACCESS } from "../core/security/configured-access.ts";
 
 type Config = Extract<MetadataRecord, { kind: "ConfigRecord" }>["value"];
 

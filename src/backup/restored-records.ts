@@ -1,15 +1,15 @@
-import { DIRECTORY_UNASSIGNED } from "../core/base/uuid.js";
-import { ELR_VERSION } from "../core/metadata/feature-levels.js";
-import { type MetadataImage, RECOVERED } from "../core/metadata/image.js";
-import { MetadataFloors } from "../core/metadata/restored-metadata.js";
-import { withRetentionHold } from "../core/metadata/retention-hold.js";
-import { encodeMetadataRecord, type MetadataRecord } from "../core/protocol/metadata-records.js";
-import { buildBatch } from "../core/protocol/records/builder.js";
-import { MAX_BATCH_BYTES } from "../core/raft/raft-log.js";
-import { NodeCompression } from "../runtime/codecs/compression.js";
-import { loadDigest } from "../runtime/codecs/digest.js";
-import { Failure } from "../runtime/failure.js";
-import { RestoredConfigs } from "./restored-configs.js";
+import { DIRECTORY_UNASSIGNED } from "../core/base/uuid.ts";
+import { ELR_VERSION } from "../core/metadata/feature-levels.ts";
+import { type MetadataImage, RECOVERED } from "../core/metadata/image.ts";
+import { MetadataFloors } from "../core/metadata/restored-metadata.ts";
+import { withRetentionHold } from "../core/metadata/retention-hold.ts";
+import { encodeMetadataRecord, type MetadataRecord } from "../core/protocol/metadata-records.ts";
+import { buildBatch } from "../core/protocol/records/builder.ts";
+import { MAX_BATCH_BYTES } from "../core/raft/raft-log.ts";
+import { NodeCompression } from "../runtime/codecs/compression.ts";
+import { loadDigest } from "../runtime/codecs/digest.ts";
+import { Failure } from "../runtime/failure.ts";
+import { RestoredConfigs } from "./restored-configs.ts";
 
 /** The original cluster went on after the backup, so its clients may know higher values than the backup. */
 const EPOCH_MARGIN = 10_000;

@@ -1,12 +1,12 @@
 import { randomBytes } from "node:crypto";
-import type { Cut, CutSource } from "../admin/backup/cut.js";
-import { counted, formatBytes } from "../core/base/text.js";
-import { durationText } from "../core/server/health/findings.js";
-import { Failure } from "../runtime/failure.js";
-import { type Removal, RepositoryWriter, removeReserve } from "./repository-writer.js";
-import type { Expiry } from "./rounds/expiry.js";
-import type { Service } from "./service.js";
-import { type BackupStore, PlaceFull, RESERVE } from "./store.js";
+import type { Cut, CutSource } from "../admin/backup/cut.ts";
+import { counted, formatBytes } from "../core/base/text.ts";
+import { durationText } from "../core/server/health/findings.ts";
+import { Failure } from "../runtime/failure.ts";
+import { type Removal, RepositoryWriter, removeReserve } from "./repository-writer.ts";
+import type { Expiry } from "./rounds/expiry.ts";
+import type { Service } from "./service.ts";
+import { type BackupStore, PlaceFull, RESERVE } from "./store.ts";
 
 /** The reserve's bytes are random, so that they do not compress. */
 const RESERVE_BYTES = 64 * 1024;

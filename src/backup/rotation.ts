@@ -1,4 +1,4 @@
-import { type Deletion, flawOf, type Loss, lacks, type Manifest } from "../admin/backup/manifest.js";
+import { type Deletion, flawOf, type Loss, lacks, type Manifest } from "../admin/backup/manifest.ts";
 
 const NOT_REPLACED =
   "Older backups are kept, because later ones are incomplete, or lack remote records, SCRAM users or files.";

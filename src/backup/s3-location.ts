@@ -5,9 +5,9 @@ import {
   type S3Settings,
   SOURCE_NAMES,
   sourceNamed,
-} from "../core/config/s3-settings.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import type { Environment } from "../runtime/http/proxy.js";
+} from "../core/config/s3-settings.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import type { Environment } from "../runtime/http/proxy.ts";
 
 const SOURCE = "HOLDFAST_S3_CREDENTIALS";
 const KEY_NAMES = {

@@ -1,12 +1,12 @@
 import { randomUUID } from "node:crypto";
-import type { S3Settings } from "../core/config/s3-settings.js";
-import { Failure, messageOf } from "../runtime/failure.js";
-import { S3Error } from "../runtime/objects/s3-errors.js";
-import { S3Objects } from "../runtime/objects/s3-objects.js";
-import { clearInterval, setInterval } from "../runtime/time/real-time.js";
-import { ObjectBackups, PLAIN_NAME } from "./object-backups.js";
-import { ownerOfManifests } from "./repository.js";
-import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, STAMP } from "./store.js";
+import type { S3Settings } from "../core/config/s3-settings.ts";
+import { Failure, messageOf } from "../runtime/failure.ts";
+import { S3Error } from "../runtime/objects/s3-errors.ts";
+import { S3Objects } from "../runtime/objects/s3-objects.ts";
+import { clearInterval, setInterval } from "../runtime/time/real-time.ts";
+import { ObjectBackups, PLAIN_NAME } from "./object-backups.ts";
+import { ownerOfManifests } from "./repository.ts";
+import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, STAMP } from "./store.ts";
 
 /** Keeps backups under a prefix of an S3 bucket, in the same layout as in a directory. */
 export class S3Store extends ObjectBackups<S3Objects> {

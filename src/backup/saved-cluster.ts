@@ -1,8 +1,8 @@
-import { keyOf, type Manifest, type SavedLog } from "../admin/backup/manifest.js";
-import type { RecordPorts } from "../admin/client/client-runtime.js";
-import { nameOf } from "../core/base/topic-partition.js";
-import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../core/metadata/coordinator-types.js";
-import type { MetadataImage } from "../core/metadata/image.js";
+import { keyOf, type Manifest, type SavedLog } from "../admin/backup/manifest.ts";
+import type { RecordPorts } from "../admin/client/client-runtime.ts";
+import { nameOf } from "../core/base/topic-partition.ts";
+import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../core/metadata/coordinator-types.ts";
+import type { MetadataImage } from "../core/metadata/image.ts";
 import {
   batchBytes,
   isControl,
@@ -10,15 +10,15 @@ import {
   lastOffset,
   producerEpoch,
   producerId,
-} from "../core/protocol/records/batch.js";
-import { buildEndTransactionMarker } from "../core/protocol/records/control.js";
-import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
-import type { EpochEntry } from "../core/storage/leader-epochs.js";
-import { decodeProducerSnapshot } from "../core/storage/producers/producer-snapshot.js";
-import { batchesOf } from "../core/tiers/saved/format.js";
-import { Positions } from "../core/tiers/saved/positions.js";
-import { SchemaIds } from "./schema-ids.js";
-import { SavedShareGroups } from "./share-groups.js";
+} from "../core/protocol/records/batch.ts";
+import { buildEndTransactionMarker } from "../core/protocol/records/control.ts";
+import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.ts";
+import type { EpochEntry } from "../core/storage/leader-epochs.ts";
+import { decodeProducerSnapshot } from "../core/storage/producers/producer-snapshot.ts";
+import { batchesOf } from "../core/tiers/saved/format.ts";
+import { Positions } from "../core/tiers/saved/positions.ts";
+import { SchemaIds } from "./schema-ids.ts";
+import { SavedShareGroups } from "./share-groups.ts";
 
 export type Contents = Pick<Manifest, "restoredClusterId" | "takenAt" | "logs">;
 

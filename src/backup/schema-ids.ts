@@ -1,9 +1,9 @@
-import type { RecordPorts } from "../admin/client/client-runtime.js";
-import { isControl } from "../core/protocol/records/batch.js";
-import type { RecordInput } from "../core/protocol/records/builder.js";
-import { RecordCursor } from "../core/protocol/records/cursor.js";
-import { HIGHEST_ID_SUBJECT, subjectRecord } from "../registry/records.js";
-import { contextOf } from "../registry/subject-names.js";
+import type { RecordPorts } from "../admin/client/client-runtime.ts";
+import { isControl } from "../core/protocol/records/batch.ts";
+import type { RecordInput } from "../core/protocol/records/builder.ts";
+import { RecordCursor } from "../core/protocol/records/cursor.ts";
+import { HIGHEST_ID_SUBJECT, subjectRecord } from "../registry/records.ts";
+import { contextOf } from "../registry/subject-names.ts";
 
 /** The lost cluster may have issued more ids, which clients still have in their caches and outboxes. */
 export const SCHEMA_ID_MARGIN = 100_000;

@@ -1,5 +1,5 @@
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import type { Failure } from "../runtime/failure.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import type { Failure } from "../runtime/failure.ts";
 
 /** Time after which a lasting problem is reported again, in ms. */
 const REPEAT_MS = 300_000;

@@ -1,14 +1,14 @@
-import type { RecordPorts } from "../admin/client/client-runtime.js";
-import type { CoordinatorRecord } from "../core/coordinator/coordinator-result.js";
-import { NO_METADATA } from "../core/groups/modern/metadata-hash.js";
-import { groupEpochRecord, stateTopicsRecord } from "../core/groups/share/records.js";
-import { NO_STATE, type StateTopic } from "../core/groups/share/state-topics.js";
-import type { TopicsImage } from "../core/metadata/image.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../core/protocol/coordinator-record.js";
-import { isControl } from "../core/protocol/records/batch.js";
-import { RecordCursor } from "../core/protocol/records/cursor.js";
-import { ShareRecords } from "../core/protocol/share-records.js";
-import { coordinatorKey, type ShareKey } from "../core/shares/state-operations.js";
+import type { RecordPorts } from "../admin/client/client-runtime.ts";
+import type { CoordinatorRecord } from "../core/coordinator/coordinator-result.ts";
+import { NO_METADATA } from "../core/groups/modern/metadata-hash.ts";
+import { groupEpochRecord, stateTopicsRecord } from "../core/groups/share/records.ts";
+import { NO_STATE, type StateTopic } from "../core/groups/share/state-topics.ts";
+import type { TopicsImage } from "../core/metadata/image.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../core/protocol/coordinator-record.ts";
+import { isControl } from "../core/protocol/records/batch.ts";
+import { RecordCursor } from "../core/protocol/records/cursor.ts";
+import { ShareRecords } from "../core/protocol/share-records.ts";
+import { coordinatorKey, type ShareKey } from "../core/shares/state-operations.ts";
 
 const { ShareSnapshot } = ShareRecords;
 

@@ -1,4 +1,4 @@
-import { Failure } from "../runtime/failure.js";
+import { Failure } from "../runtime/failure.ts";
 
 /**
  * The place where backups are kept. It holds objects of a few megabytes, which are written once and

@@ -1,4 +1,4 @@
-import type { ScenarioName } from "./report.js";
+import type { ScenarioName } from "./report.ts";
 
 /** A record that was fed to the program. */
 export interface Input {

@@ -2,9 +2,9 @@
 
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { takePorts } from "../cluster/port-blocks.js";
-import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
-import type { LocalAddress } from "./plan/addresses.js";
+import { takePorts } from "../cluster/port-blocks.ts";
+import { ExitCode, Failure, messageOf } from "../runtime/failure.ts";
+import type { LocalAddress } from "./plan/addresses.ts";
 
 export const LOOPBACK = "127.0.0.1";
 

@@ -1,18 +1,18 @@
 // Runs the scenarios one after another, and records what each has shown.
 
-import { awakeMs } from "../runtime/time/awake-time.js";
-import { performance } from "../runtime/time/real-time.js";
-import { FIRST_ID } from "./inputs/templates.js";
-import type { ScenarioName } from "./report.js";
-import { SCENARIOS } from "./scenarios/scenarios.js";
-import { RECORDS, runBaseline } from "./trial/baseline.js";
-import { type Experiment, experimentsOf } from "./trial/paths.js";
-import { rebalancing, settle } from "./trial/settle.js";
-import type { StallWatch } from "./trial/stall-watch.js";
-import { stableState, stateOf } from "./trial/state.js";
-import type { Trial } from "./trial/trial.js";
-import type { Observation } from "./verdicts/observation.js";
-import { explainStall } from "./verdicts/stalls.js";
+import { awakeMs } from "../runtime/time/awake-time.ts";
+import { performance } from "../runtime/time/real-time.ts";
+import { FIRST_ID } from "./inputs/templates.ts";
+import type { ScenarioName } from "./report.ts";
+import { SCENARIOS } from "./scenarios/scenarios.ts";
+import { RECORDS, runBaseline } from "./trial/baseline.ts";
+import { type Experiment, experimentsOf } from "./trial/paths.ts";
+import { rebalancing, settle } from "./trial/settle.ts";
+import type { StallWatch } from "./trial/stall-watch.ts";
+import { stableState, stateOf } from "./trial/state.ts";
+import type { Trial } from "./trial/trial.ts";
+import type { Observation } from "./verdicts/observation.ts";
+import { explainStall } from "./verdicts/stalls.ts";
 
 /** Minimum time between the verdict "lost" and the final count, in ms. */
 const LATE_OUTPUT_MS = 3000;

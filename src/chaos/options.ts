@@ -1,4 +1,4 @@
-import type { ChaosProgress, ScenarioName } from "./report.js";
+import type { ChaosProgress, ScenarioName } from "./report.ts";
 
 /** A framework for which there is advice in its own terms. */
 export type ChaosFramework = "spring-kafka" | "faststream" | "nestjs" | "quix-streams" | "watermill" | "kafka-go";

@@ -1,17 +1,17 @@
-import { settingsText } from "../admin/clients/client-risks.js";
-import { observeAll, remaining, unobserved } from "./observe.js";
-import { type ChaosOptions, FRAMEWORK_TITLES, type OptionNamer } from "./options.js";
-import { type Plan, planOf } from "./plan/plan.js";
-import type { ChaosReport } from "./report.js";
-import { StallWatch } from "./trial/stall-watch.js";
-import { replay } from "./trial/state.js";
-import { withSurroundings } from "./trial/surroundings.js";
-import { Trial } from "./trial/trial.js";
-import { combine, untestedPathsOf } from "./verdicts/coverage.js";
-import { driftsOf, driftText } from "./verdicts/drift.js";
-import { judge } from "./verdicts/findings.js";
-import { notesOf } from "./verdicts/notes.js";
-import type { Observation } from "./verdicts/observation.js";
+import { settingsText } from "../admin/clients/client-risks.ts";
+import { observeAll, remaining, unobserved } from "./observe.ts";
+import { type ChaosOptions, FRAMEWORK_TITLES, type OptionNamer } from "./options.ts";
+import { type Plan, planOf } from "./plan/plan.ts";
+import type { ChaosReport } from "./report.ts";
+import { StallWatch } from "./trial/stall-watch.ts";
+import { replay } from "./trial/state.ts";
+import { withSurroundings } from "./trial/surroundings.ts";
+import { Trial } from "./trial/trial.ts";
+import { combine, untestedPathsOf } from "./verdicts/coverage.ts";
+import { driftsOf, driftText } from "./verdicts/drift.ts";
+import { judge } from "./verdicts/findings.ts";
+import { notesOf } from "./verdicts/notes.ts";
+import type { Observation } from "./verdicts/observation.ts";
 
 /**
  * Runs the scenarios. Throws a `HoldfastError` or a `Failure` if the options are invalid or nothing can be started.

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Command } from "commander";
-import { COMMANDS } from "./commands.js";
-import { describeError, programFor } from "./program.js";
-import { INVALID_VALUES, REQUIRED_OPTIONS, VALID_VALUES } from "./testing/option-values.js";
+import { COMMANDS } from "./commands.ts";
+import { describeError, programFor } from "./program.ts";
+import { INVALID_VALUES, REQUIRED_OPTIONS, VALID_VALUES } from "./testing/option-values.ts";
 
 // Tries every option of every command with each kind of invalid value. Each attempt must end with
 // exit code 2 and a message that contains the option, the value and the allowed values.

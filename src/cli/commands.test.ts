@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "commander";
-import { COMMANDS } from "./commands.js";
-import { programFor } from "./program.js";
+import { COMMANDS } from "./commands.ts";
+import { programFor } from "./program.ts";
 
 function helpOf(command: Command): string {
   let text = "";

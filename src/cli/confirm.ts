@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { note } from "./output/output.js";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { note } from "./output/output.ts";
 
 /**
  * Asks for confirmation before an operation that loses records. Without a terminal, the user must

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import type { RegistryAccess } from "../admin/registry/registry-access.js";
-import { clustersFromFile } from "./console-clusters.js";
+import type { RegistryAccess } from "../admin/registry/registry-access.ts";
+import { clustersFromFile } from "./console-clusters.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-clusters-"));
 after(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,16 +1,16 @@
 import { readFileSync } from "node:fs";
-import { parseBootstrapServers } from "../admin/client/addresses.js";
-import { securedRuntime } from "../admin/client/client-security.js";
-import { THIS_PROCESS } from "../admin/client/this-process.js";
-import { type RegistryAccess, registryAccess } from "../admin/registry/registry-access.js";
-import { COMMAND_CONFIG_PLACEHOLDER } from "../console/command-line.js";
-import type { NamedCluster } from "../console/server/serve.js";
-import { decodeProperties } from "../core/config/file-text.js";
-import { parseProperties } from "../core/config/properties.js";
-import { findSimilarName } from "../core/config/similar-name.js";
-import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
-import { brokerListeners } from "./launch/broker-listeners.js";
-import { httpUrl, httpUrls } from "./options.js";
+import { parseBootstrapServers } from "../admin/client/addresses.ts";
+import { securedRuntime } from "../admin/client/client-security.ts";
+import { THIS_PROCESS } from "../admin/client/this-process.ts";
+import { type RegistryAccess, registryAccess } from "../admin/registry/registry-access.ts";
+import { COMMAND_CONFIG_PLACEHOLDER } from "../console/command-line.ts";
+import type { NamedCluster } from "../console/server/serve.ts";
+import { decodeProperties } from "../core/config/file-text.ts";
+import { parseProperties } from "../core/config/properties.ts";
+import { findSimilarName } from "../core/config/similar-name.ts";
+import { ExitCode, Failure, messageOf } from "../runtime/failure.ts";
+import { brokerListeners } from "./launch/broker-listeners.ts";
+import { httpUrl, httpUrls } from "./options.ts";
 
 const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";
 /** Other names may be client properties, so only near misses of these are errors. */

@@ -1,21 +1,21 @@
-import { recordPorts } from "../admin/client/record-ports.js";
-import { type ReadRecord, RecordReader } from "../admin/records/record-reader.js";
-import type { RecordSource } from "../admin/records/record-source.js";
-import type { RecordDecoder } from "../admin/registry/record-decoder.js";
-import { Matcher, type RecordFilter } from "../admin/search/record-filter.js";
+import { recordPorts } from "../admin/client/record-ports.ts";
+import { type ReadRecord, RecordReader } from "../admin/records/record-reader.ts";
+import type { RecordSource } from "../admin/records/record-source.ts";
+import type { RecordDecoder } from "../admin/registry/record-decoder.ts";
+import { Matcher, type RecordFilter } from "../admin/search/record-filter.ts";
 import {
   openTransactionNotes,
   type SearchOptions,
   searchBounds,
   searchRecords,
-} from "../admin/search/search-records.js";
-import { searchStep } from "../admin/search/search-step.js";
-import { type StepRequest, steppedSearch } from "../admin/search/stepped-search.js";
-import { undecidedLines } from "../admin/search/verdict.js";
-import { count, counted } from "../console/units.js";
-import { Failure } from "../runtime/failure.js";
-import { note } from "./output/output.js";
-import { ProgressLine } from "./output/progress-line.js";
+} from "../admin/search/search-records.ts";
+import { searchStep } from "../admin/search/search-step.ts";
+import { type StepRequest, steppedSearch } from "../admin/search/stepped-search.ts";
+import { undecidedLines } from "../admin/search/verdict.ts";
+import { count, counted } from "../console/units.ts";
+import { Failure } from "../runtime/failure.ts";
+import { note } from "./output/output.ts";
+import { ProgressLine } from "./output/progress-line.ts";
 
 export interface MatchOptions extends SearchOptions {
   readonly filter: RecordFilter;

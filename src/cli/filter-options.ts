@@ -1,11 +1,11 @@
 import type { Command } from "commander";
-import { parseCondition } from "../admin/search/condition.js";
-import type { RecordFilter } from "../admin/search/record-filter.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { wallMs } from "../runtime/time/real-time.js";
-import { parseDuration } from "./commands/time.js";
-import { formatTime, timeParser } from "./instant.js";
-import { each, nonEmpty } from "./options.js";
+import { parseCondition } from "../admin/search/condition.ts";
+import type { RecordFilter } from "../admin/search/record-filter.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { wallMs } from "../runtime/time/real-time.ts";
+import { parseDuration } from "./commands/time.ts";
+import { formatTime, timeParser } from "./instant.ts";
+import { each, nonEmpty } from "./options.ts";
 
 /** Adds the options that make up a `RecordFilter`. */
 export function addFilterOptions(command: Command): Command {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { timeParser } from "./instant.js";
+import { timeParser } from "./instant.ts";
 
 const parse = timeParser("--to-datetime");
 
@@ -17,7 +17,7 @@ test("a time without a zone is local time, and a date without a time means the s
 
 /** Returns how a process with this `TZ` prints the start of a day. */
 function midnightIn(zone: string): string {
-  const module = fileURLToPath(new URL("./instant.js", import.meta.url));
+  const module = fileURLToPath(new URL("./instant.ts", import.meta.url));
   const code = `const { timeParser, formatTime } = await import(${JSON.stringify(module)}); console.log(formatTime(timeParser("x")("2026-12-10")))`;
   const { stdout } = spawnSync(process.execPath, ["--input-type=module", "-e", code], {
     env: { ...process.env, TZ: zone },

@@ -1,4 +1,4 @@
-import { ExitCode, Failure } from "../runtime/failure.js";
+import { ExitCode, Failure } from "../runtime/failure.ts";
 
 const TIME_FORMAT = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::[0-5]\d(?:\.\d{1,9})?)?(?<zone>Z|[+-]\d\d:?\d\d)?)?$/;
 

@@ -1,6 +1,6 @@
-import { exitOnClosedPipe } from "./output/closed-pipe.js";
-import { forStream } from "./output/output.js";
-import { describeError, run } from "./program.js";
+import { exitOnClosedPipe } from "./output/closed-pipe.ts";
+import { forStream } from "./output/output.ts";
+import { describeError, run } from "./program.ts";
 
 exitOnClosedPipe();
 

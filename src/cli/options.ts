@@ -1,8 +1,8 @@
 import { Option } from "commander";
-import { parseBootstrapServers } from "../admin/client/addresses.js";
-import { parseAssignment } from "../admin/topics/assignments.js";
-import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
+import { parseBootstrapServers } from "../admin/client/addresses.ts";
+import { parseAssignment } from "../admin/topics/assignments.ts";
+import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
 
 /** Returns the options that select a cluster. */
 export function clusterOptions(): Option[] {

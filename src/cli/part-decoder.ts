@@ -1,10 +1,10 @@
 import { Option } from "commander";
-import type { DecodedRecord, RecordDecoder } from "../admin/registry/record-decoder.js";
-import { isNumberFormat, NUMBER_FORMATS } from "../admin/search/part-formats.js";
-import { numberReader, type PartReader, type PartReaders, readParts } from "../admin/search/part-readers.js";
-import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
-import type { SchemaPart } from "../schemas/schema-id.js";
-import { note } from "./output/output.js";
+import type { DecodedRecord, RecordDecoder } from "../admin/registry/record-decoder.ts";
+import { isNumberFormat, NUMBER_FORMATS } from "../admin/search/part-formats.ts";
+import { numberReader, type PartReader, type PartReaders, readParts } from "../admin/search/part-readers.ts";
+import { ExitCode, Failure, messageOf } from "../runtime/failure.ts";
+import type { SchemaPart } from "../schemas/schema-id.ts";
+import { note } from "./output/output.ts";
 
 export type PartDecoder = Pick<RecordDecoder, "prepare" | "decode" | "decodeForFilter">;
 
@@ -25,7 +25,7 @@ export async function readerFor(part: SchemaPart, format: string): Promise<PartR
   if (isNumberFormat(format)) return numberReader(format);
   const [, path, message] = SCHEMA_FILE.exec(format) ?? [];
   if (path === undefined) return undefined;
-  const { files, missing } = await import("../admin/search/schema-files.js")
+  const { files, missing } = await import("../admin/search/schema-files.ts")
     .then(({ readSchemaFiles }) => readSchemaFiles(path))
     .catch((error: unknown) => {
       throw new Failure(`--${part}-format ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
@@ -34,7 +34,7 @@ export async function readerFor(part: SchemaPart, format: string): Promise<PartR
     note(
       `--${part}-format: these imports were not found: ${missing.join(", ")}. If the data needs them, run this command in the folder that they start from.`,
     );
-  const { schemaReader } = await import("../admin/search/schema-reader.js");
+  const { schemaReader } = await import("../admin/search/schema-reader.ts");
   return schemaReader({ files, message });
 }
 

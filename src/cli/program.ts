@@ -1,8 +1,8 @@
 import { Command, CommanderError, Help, type Option } from "commander";
-import { NewerReleaseError } from "../core/protocol/protocol-error.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { COMMANDS, MEANINGS, SECTIONS } from "./commands.js";
-import { withCommandPrefix } from "./invocation.js";
+import { NewerReleaseError } from "../core/protocol/protocol-error.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { COMMANDS, MEANINGS, SECTIONS } from "./commands.ts";
+import { withCommandPrefix } from "./invocation.ts";
 
 const DESCRIPTION = `\
 A replicated message broker with Apache Kafka's protocol. Starts a real three-broker cluster in about a second.
@@ -44,7 +44,7 @@ const FIRST_CHECK_DELAY_MS = 300;
 
 function exitWithPackageManager(): void {
   setTimeout(async () => {
-    const { Starter } = await import("./launch/starter.js");
+    const { Starter } = await import("./launch/starter.ts");
     new Starter(() => process.kill(process.pid, "SIGTERM")).watchPackageManager();
   }, FIRST_CHECK_DELAY_MS).unref();
 }
@@ -140,7 +140,7 @@ export async function describeError(error: unknown): Promise<ReportedError> {
     return { text: withCommandPrefix(`holdfast: ${error.message}${advice}\n`), exitCode: error.exitCode };
   }
   if (error instanceof NewerReleaseError) return { text: `holdfast: ${error.message}\n`, exitCode: ExitCode.failure };
-  const { mapStackTrace } = await import("../runtime/process/source-positions.js");
+  const { mapStackTrace } = await import("../runtime/process/source-positions.ts");
   const stack = mapStackTrace((error as Error)?.stack ?? String(error));
   const text = `holdfast: this is a bug in Holdfast. Please report it.\n${stack}\n`;
   return { text, exitCode: ExitCode.failure };

@@ -1,7 +1,7 @@
 import { Command } from "commander";
-import type { ApiName, DelayFault, ErrorFault, ErrorName, ResetFault } from "../embedded/faults.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "./options.js";
+import type { ApiName, DelayFault, ErrorFault, ErrorName, ResetFault } from "../embedded/faults.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "./options.ts";
 
 interface Options extends ClusterChoice {
   readonly api: readonly string[];
@@ -56,11 +56,11 @@ function addOptions(command: Command): Command {
 async function inject(effect: Effect, options: Options): Promise<void> {
   const [{ sendControl }, { resolveFault, toClusterFaults }, { HoldfastError }, { chosenCluster }, output] =
     await Promise.all([
-      import("../cluster/control.js"),
-      import("../embedded/faults.js"),
-      import("../embedded/error.js"),
-      import("./which-cluster.js"),
-      import("./output/output.js"),
+      import("../cluster/control.ts"),
+      import("../embedded/faults.ts"),
+      import("../embedded/error.ts"),
+      import("./which-cluster.ts"),
+      import("./output/output.ts"),
     ]);
   const { topic, clientId, broker, times } = options;
   const spec = { ...effect, api: options.api as readonly ApiName[], topic, clientId, broker, times };

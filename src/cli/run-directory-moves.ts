@@ -1,5 +1,5 @@
-import { DeniedFailure } from "../admin/access/rights.js";
-import type { Admin } from "../admin/admin.js";
+import { DeniedFailure } from "../admin/access/rights.ts";
+import type { Admin } from "../admin/admin.ts";
 import {
   type DirectoryMove,
   hasDirectoryMoveRate,
@@ -9,10 +9,10 @@ import {
   setDirectoryMoveRate,
   startDirectoryMoves,
   waitForDirectoryMoves,
-} from "../admin/directory-moves.js";
-import { formatBytes } from "../console/units.js";
-import { note, print, printJson } from "./output/output.js";
-import type { Throttle } from "./reassignments/throttle-option.js";
+} from "../admin/directory-moves.ts";
+import { formatBytes } from "../console/units.ts";
+import { note, print, printJson } from "./output/output.ts";
+import type { Throttle } from "./reassignments/throttle-option.ts";
 
 export interface DirectoryMoveOptions {
   readonly logDir: readonly { readonly broker: number; readonly path: string }[];

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { BrokerEvent } from "../core/base/events.js";
-import { Play } from "../learn/story/play.js";
-import { parseRun } from "../learn/story/run-file.js";
-import { Story } from "../learn/story/story.js";
-import { buildPageTexts } from "../learn/story/telling.js";
-import { Violation } from "../sim/checkers/violation.js";
-import type { SimNode } from "../sim/sim-node.js";
-import { SeedRecording } from "./seed-recording.js";
+import type { BrokerEvent } from "../core/base/events.ts";
+import { Play } from "../learn/story/play.ts";
+import { parseRun } from "../learn/story/run-file.ts";
+import { Story } from "../learn/story/story.ts";
+import { buildPageTexts } from "../learn/story/telling.ts";
+import { Violation } from "../sim/checkers/violation.ts";
+import type { SimNode } from "../sim/sim-node.ts";
+import { SeedRecording } from "./seed-recording.ts";
 
 test("the recording of a simulated run follows one record up to the violated invariant", () => {
   const recording = new SeedRecording(7);

@@ -1,9 +1,9 @@
-import type { ConsoleEvent, StoryBase } from "../console/event.js";
-import { CommittedChanges } from "../console/server/feed/committed-changes.js";
-import type { BrokerEvent } from "../core/base/events.js";
-import type { SavedRun } from "../learn/story/run-file.js";
-import { INVARIANTS, type Recorder, type Violation } from "../sim/index.js";
-import type { SimNode } from "../sim/sim-node.js";
+import type { ConsoleEvent, StoryBase } from "../console/event.ts";
+import { CommittedChanges } from "../console/server/feed/committed-changes.ts";
+import type { BrokerEvent } from "../core/base/events.ts";
+import type { SavedRun } from "../learn/story/run-file.ts";
+import { INVARIANTS, type Recorder, type Violation } from "../sim/index.ts";
+import type { SimNode } from "../sim/sim-node.ts";
 
 type RecordedEvent = Omit<ConsoleEvent, "seq">;
 

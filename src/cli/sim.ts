@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import type { Scenario, SeedResult } from "../sim/index.js";
+import type { Scenario, SeedResult } from "../sim/index.ts";
 import {
   describeScenario,
   PLANTED_BUGS,
@@ -9,9 +9,9 @@ import {
   runSeed,
   scenarioFor,
   shrink,
-} from "../sim/index.js";
-import { exitOnClosedPipe } from "./output/closed-pipe.js";
-import { describeViolation, SeedRecording } from "./seed-recording.js";
+} from "../sim/index.ts";
+import { exitOnClosedPipe } from "./output/closed-pipe.ts";
+import { describeViolation, SeedRecording } from "./seed-recording.ts";
 
 /**
  * Arguments of the simulator, `npm run sim -- …`. With `--seed N [--transcript] [--shrink]

@@ -1,11 +1,11 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { NotAcceptedFailure } from "../admin/client/connection-advice.js";
-import { fetchStopObstacles } from "../admin/safe-to-stop.js";
-import { ExitCode, Failure, NoResponseFailure } from "../runtime/failure.js";
-import type { ClusterChoice } from "./options.js";
-import { printable } from "./output/damage-text.js";
-import { note } from "./output/output.js";
-import { withAdmin } from "./with-admin.js";
+import { NotAcceptedFailure } from "../admin/client/connection-advice.ts";
+import { fetchStopObstacles } from "../admin/safe-to-stop.ts";
+import { ExitCode, Failure, NoResponseFailure } from "../runtime/failure.ts";
+import type { ClusterChoice } from "./options.ts";
+import { printable } from "./output/damage-text.ts";
+import { note } from "./output/output.ts";
+import { withAdmin } from "./with-admin.ts";
 
 const RETRY_MS = 500;
 /** A starting broker rejects logins until it has the users, so a rejection is final only after this time, in ms. */

@@ -1,13 +1,13 @@
-import type { Admin } from "../admin/admin.js";
-import { parseBootstrapServers } from "../admin/client/addresses.js";
-import type { Address } from "../admin/client/broker-link.js";
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.js";
-import { isLoopback } from "../core/base/network-address.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import type { ClusterChoice } from "./options.js";
-import { note } from "./output/output.js";
-import { throttleReporter } from "./output/throttle-notes.js";
+import type { Admin } from "../admin/admin.ts";
+import { parseBootstrapServers } from "../admin/client/addresses.ts";
+import type { Address } from "../admin/client/broker-link.ts";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.ts";
+import { isLoopback } from "../core/base/network-address.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import type { ClusterChoice } from "./options.ts";
+import { note } from "./output/output.ts";
+import { throttleReporter } from "./output/throttle-notes.ts";
 
 /**
  * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS. If none is set
@@ -54,7 +54,7 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   const bootstrapServers = isClientPort && !staysClient ? known.bootstrapServers : chosen;
   const file = choice.commandConfig ?? (staysClient ? undefined : known?.clientProperties);
   if (file === undefined) return { bootstrapServers, runtime: undefined, known };
-  const { runtimeFromFile } = await import("../admin/client/client-security.js");
+  const { runtimeFromFile } = await import("../admin/client/client-security.ts");
   const runtime = runtimes.get(choice) ?? runtimeFromFile(file);
   if (choice.commandConfig !== undefined) runtimes.set(choice, runtime);
   return { bootstrapServers, runtime, known };
@@ -84,8 +84,8 @@ function ownsAddress({ brokers, clientListeners = [] }: Brokers, { host, port }:
 export async function connectToChosen(choice: ClusterChoice): Promise<Admin> {
   const [{ bootstrapServers, runtime }, { Admin }, { THIS_PROCESS }] = await Promise.all([
     chosenAccess(choice),
-    import("../admin/admin.js"),
-    import("../admin/client/this-process.js"),
+    import("../admin/admin.ts"),
+    import("../admin/client/this-process.ts"),
   ]);
   return Admin.connect(bootstrapServers, undefined, undefined, {
     ...(runtime ?? THIS_PROCESS),

@@ -1,8 +1,8 @@
-import { ownRegistry, READ_TIMEOUT_MS, registryUrlFromEnvironment } from "../admin/registry/own-registry.js";
-import type { RegistryAccess } from "../admin/registry/registry-access.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import type { ClusterChoice } from "./options.js";
-import { chosenAccess } from "./which-cluster.js";
+import { ownRegistry, READ_TIMEOUT_MS, registryUrlFromEnvironment } from "../admin/registry/own-registry.ts";
+import type { RegistryAccess } from "../admin/registry/registry-access.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import type { ClusterChoice } from "./options.ts";
+import { chosenAccess } from "./which-cluster.ts";
 
 export interface RegistryChoice extends ClusterChoice {
   readonly schemaRegistry?: readonly URL[];
@@ -12,7 +12,7 @@ export interface RegistryChoice extends ClusterChoice {
 export async function chosenRegistry(choice: RegistryChoice, own = ownRegistry): Promise<RegistryAccess | undefined> {
   const { schemaRegistry: urls, commandConfig: file } = choice;
   if (urls !== undefined)
-    return file === undefined ? { urls } : (await import("./console-clusters.js")).registryFromFile(urls, file);
+    return file === undefined ? { urls } : (await import("./console-clusters.ts")).registryFromFile(urls, file);
   const { bootstrapServers, runtime, known } = await chosenAccess(choice);
   return own(known?.registryUrls ?? registryUrlFromEnvironment(bootstrapServers).split(","), runtime);
 }

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import { needing, type Right } from "../admin/access/rights.js";
-import type { Admin } from "../admin/admin.js";
-import { type ClusterChoice, clusterOptions, jsonOption } from "./options.js";
+import { needing, type Right } from "../admin/access/rights.ts";
+import type { Admin } from "../admin/admin.ts";
+import { type ClusterChoice, clusterOptions, jsonOption } from "./options.ts";
 
 export interface CommonOptions extends ClusterChoice {
   readonly json?: boolean;
@@ -22,7 +22,7 @@ export async function withAdmin<R>(
   work: (admin: Admin) => Promise<R>,
   needs: readonly Right[] = [],
 ): Promise<R> {
-  const { connectToChosen } = await import("./which-cluster.js");
+  const { connectToChosen } = await import("./which-cluster.ts");
   const admin = await connectToChosen(choice);
   try {
     return await needing(needs, () => work(admin));

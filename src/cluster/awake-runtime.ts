@@ -1,7 +1,7 @@
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import { THIS_PROCESS } from "../admin/client/this-process.js";
-import { Failure } from "../runtime/failure.js";
-import { afterAwakeMs } from "../runtime/time/awake-time.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import { THIS_PROCESS } from "../admin/client/this-process.ts";
+import { Failure } from "../runtime/failure.ts";
+import { afterAwakeMs } from "../runtime/time/awake-time.ts";
 
 /** Returns a client runtime whose response timeouts exclude the stalls of this process. */
 export function awakeRuntime(runtime: ClientRuntime = THIS_PROCESS): ClientRuntime {

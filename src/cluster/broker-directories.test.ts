@@ -4,8 +4,8 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { BrokerDirectories } from "./broker-directories.js";
-import type { BrokerPlan, ClusterPlan } from "./plan.js";
+import { BrokerDirectories } from "./broker-directories.ts";
+import type { BrokerPlan, ClusterPlan } from "./plan.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "holdfast-directories-"));
 after(() => rm(directory, { recursive: true, force: true }));

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Engine } from "./engine.js";
-import type { BrokerPlan, ClusterPlan } from "./plan.js";
+import type { Engine } from "./engine.ts";
+import type { BrokerPlan, ClusterPlan } from "./plan.ts";
 
 /**
  * Formats the empty log directories of a cluster's brokers. Formatting runs never overlap, even if

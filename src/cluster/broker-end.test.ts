@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
-import { type EndEvidence, explainEnd } from "./broker-end.js";
-import { HoldfastEngine } from "./engines/holdfast.js";
-import { KafkaEngine } from "./engines/kafka.js";
+import { type EndEvidence, explainEnd } from "./broker-end.ts";
+import { HoldfastEngine } from "./engines/holdfast.ts";
+import { KafkaEngine } from "./engines/kafka.ts";
 
 const evidence: EndEvidence = {
   plan: { dataDir: tmpdir() },

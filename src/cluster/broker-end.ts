@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
-import { explainSystemError } from "../core/base/system-error.js";
-import { withDiskName } from "../runtime/disk/mounted-disk.js";
-import type { ExitCode } from "../runtime/failure.js";
-import type { EndReport } from "../runtime/process/end-report.js";
-import type { Engine } from "./engine.js";
-import type { BrokerPlan } from "./plan.js";
+import { explainSystemError } from "../core/base/system-error.ts";
+import { withDiskName } from "../runtime/disk/mounted-disk.ts";
+import type { ExitCode } from "../runtime/failure.ts";
+import type { EndReport } from "../runtime/process/end-report.ts";
+import type { Engine } from "./engine.ts";
+import type { BrokerPlan } from "./plan.ts";
 
 /** Explanation of why a broker's process exited unexpectedly. */
 export interface BrokerEnd {

@@ -1,5 +1,5 @@
-import type { Address } from "../admin/client/broker-link.js";
-import { nodeHttp } from "../runtime/http/node-http.js";
+import type { Address } from "../admin/client/broker-link.ts";
+import { nodeHttp } from "../runtime/http/node-http.ts";
 
 /**
  * Sends `body` to a broker's HTTP server. Resolves with the response's status and text; rejects if

@@ -3,16 +3,16 @@ import { closeSync, fstatSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { Failure } from "../runtime/failure.js";
-import { END_REPORT_VARIABLE, type EndReport } from "../runtime/process/end-report.js";
-import { clearTimeout, setTimeout } from "../runtime/time/real-time.js";
-import { type BrokerEnd, countOomKills, type EndEvidence } from "./broker-end.js";
-import type { BrokerCommand } from "./engine.js";
-import type { Guardian } from "./guardian.js";
-import type { BrokerPlan } from "./plan.js";
-import { type BrokerSignal, SIGNAL_OPTIONS, signalBroker } from "./process-signals.js";
-import { type BrokerState, type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.js";
-import { asFailure } from "./system-failure.js";
+import { Failure } from "../runtime/failure.ts";
+import { END_REPORT_VARIABLE, type EndReport } from "../runtime/process/end-report.ts";
+import { clearTimeout, setTimeout } from "../runtime/time/real-time.ts";
+import { type BrokerEnd, countOomKills, type EndEvidence } from "./broker-end.ts";
+import type { BrokerCommand } from "./engine.ts";
+import type { Guardian } from "./guardian.ts";
+import type { BrokerPlan } from "./plan.ts";
+import { type BrokerSignal, SIGNAL_OPTIONS, signalBroker } from "./process-signals.ts";
+import { type BrokerState, type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.ts";
+import { asFailure } from "./system-failure.ts";
 
 /**
  * File descriptor for the exit report. Descriptors 0 to 2 are the standard streams, and 3 is the

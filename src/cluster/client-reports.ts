@@ -1,11 +1,11 @@
 // Passes on what brokers log about outdated clients, because nobody reads the log of a local cluster.
 
 import { closeSync, openSync, readSync, statSync } from "node:fs";
-import { escapeControls } from "../core/base/control-characters.js";
-import { OUTDATED_CLIENT_MESSAGE } from "../core/server/applications/outdated-clients.js";
-import { clearTimeout, setTimeout } from "../runtime/time/real-time.js";
-import type { BrokerProcess } from "./broker-process.js";
-import type { InProcessBroker } from "./in-process/in-process-broker.js";
+import { escapeControls } from "../core/base/control-characters.ts";
+import { OUTDATED_CLIENT_MESSAGE } from "../core/server/applications/outdated-clients.ts";
+import { clearTimeout, setTimeout } from "../runtime/time/real-time.ts";
+import type { BrokerProcess } from "./broker-process.ts";
+import type { InProcessBroker } from "./in-process/in-process-broker.ts";
 
 const POLL_MS = 500;
 const CHUNK_BYTES = 64 * 1024;

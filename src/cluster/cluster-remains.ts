@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isUuid } from "../core/base/uuid.js";
-import { decodeProperties } from "../core/config/file-text.js";
-import { parseProperties } from "../core/config/properties.js";
-import type { EngineName } from "./engine.js";
-import type { ClusterPorts } from "./port-plan.js";
+import { isUuid } from "../core/base/uuid.ts";
+import { decodeProperties } from "../core/config/file-text.ts";
+import { parseProperties } from "../core/config/properties.ts";
+import type { EngineName } from "./engine.ts";
+import type { ClusterPorts } from "./port-plan.ts";
 
 /** The facts about a cluster that its brokers' files contain. They replace a lost `cluster.json`. */
 export interface ClusterRemains {

@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { createConnection, createServer, type Server, type Socket } from "node:net";
-import { ExitCode, Failure, messageOf } from "../runtime/failure.js";
-import { isDiskDelay } from "../runtime/faults/faultable-disk.js";
-import { setTimeout } from "../runtime/time/real-time.js";
-import { type CorruptionSpec, DAMAGES } from "./faults/corruption.js";
+import { ExitCode, Failure, messageOf } from "../runtime/failure.ts";
+import { isDiskDelay } from "../runtime/faults/faultable-disk.ts";
+import { setTimeout } from "../runtime/time/real-time.ts";
+import { type CorruptionSpec, DAMAGES } from "./faults/corruption.ts";
 import {
   type ControlRequest,
   DATA_FAULTS,
@@ -13,9 +13,9 @@ import {
   FAULTS,
   type ProcessReport,
   targetBrokers,
-} from "./faults/faults.js";
-import type { RunningCluster } from "./running-cluster.js";
-import type { SnapshotSummary } from "./snapshots/snapshot-file.js";
+} from "./faults/faults.ts";
+import type { RunningCluster } from "./running-cluster.ts";
+import type { SnapshotSummary } from "./snapshots/snapshot-file.ts";
 
 export type ControlReply =
   | { readonly processes: readonly ProcessReport[] }
@@ -105,7 +105,7 @@ export function acceptsControl(path: string): Promise<boolean> {
 
 async function saveTo(cluster: RunningCluster, file: string): Promise<SnapshotSummary> {
   if (cluster.snapshot === undefined) throw new Failure("This cluster does not support snapshots.");
-  const { writeSnapshotFile } = await import("./snapshots/snapshot-file.js");
+  const { writeSnapshotFile } = await import("./snapshots/snapshot-file.ts");
   return writeSnapshotFile(await cluster.snapshot(), file);
 }
 
@@ -113,7 +113,7 @@ async function saveTo(cluster: RunningCluster, file: string): Promise<SnapshotSu
 async function restoreFrom(cluster: RunningCluster, file: string): Promise<number> {
   if (cluster.restore === undefined || cluster.now === undefined)
     throw inProcessFailure("Only a cluster started with --in-process can be restored.");
-  const { readSnapshotFile } = await import("./snapshots/snapshot-file.js");
+  const { readSnapshotFile } = await import("./snapshots/snapshot-file.ts");
   await cluster.restore(await readSnapshotFile(file));
   return cluster.now();
 }

@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
-import { openPersistentDirectory, release, type SavedClusterState, saveClusterState } from "./data-directory.js";
-import { PowerLosses } from "./faults/power-losses.js";
-import { openSecurity } from "./security/cluster-security.js";
+import { openPersistentDirectory, release, type SavedClusterState, saveClusterState } from "./data-directory.ts";
+import { PowerLosses } from "./faults/power-losses.ts";
+import { openSecurity } from "./security/cluster-security.ts";
 
 let directory = "";
 before(async () => {

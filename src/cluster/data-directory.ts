@@ -3,19 +3,19 @@ import { existsSync } from "node:fs";
 import { access, constants, copyFile, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir, userInfo } from "node:os";
 import { join, resolve } from "node:path";
-import { decodeTextFile } from "../core/config/file-text.js";
-import type { DiskLock } from "../core/ports/index.js";
-import { lockDirectory } from "../runtime/disk/directory-lock.js";
-import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
-import { isHeld } from "../runtime/disk/held-files.js";
-import { makeDirectories } from "../runtime/disk/make-directories.js";
-import { Failure, messageOf } from "../runtime/failure.js";
-import { wallMs } from "../runtime/time/real-time.js";
-import { readRemains } from "./cluster-remains.js";
-import type { EngineName } from "./engine.js";
-import type { ClusterPorts } from "./port-plan.js";
-import { identifyProcess, isAlive, isExact, type ProcessIdentity } from "./process-identity.js";
-import { asFailure } from "./system-failure.js";
+import { decodeTextFile } from "../core/config/file-text.ts";
+import type { DiskLock } from "../core/ports/index.ts";
+import { lockDirectory } from "../runtime/disk/directory-lock.ts";
+import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.ts";
+import { isHeld } from "../runtime/disk/held-files.ts";
+import { makeDirectories } from "../runtime/disk/make-directories.ts";
+import { Failure, messageOf } from "../runtime/failure.ts";
+import { wallMs } from "../runtime/time/real-time.ts";
+import { readRemains } from "./cluster-remains.ts";
+import type { EngineName } from "./engine.ts";
+import type { ClusterPorts } from "./port-plan.ts";
+import { identifyProcess, isAlive, isExact, type ProcessIdentity } from "./process-identity.ts";
+import { asFailure } from "./system-failure.ts";
 
 /** The cluster state that is saved in a persistent data directory. */
 export interface SavedClusterState {

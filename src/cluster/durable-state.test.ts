@@ -4,9 +4,9 @@ import { type FileHandle, mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { SYNCS_DIRECTORIES } from "../runtime/disk/directory-sync.js";
-import { replaceFile } from "../runtime/disk/held-files.js";
-import { type SavedClusterState, saveClusterState } from "./data-directory.js";
+import { SYNCS_DIRECTORIES } from "../runtime/disk/directory-sync.ts";
+import { replaceFile } from "../runtime/disk/held-files.ts";
+import { type SavedClusterState, saveClusterState } from "./data-directory.ts";
 
 const skip = SYNCS_DIRECTORIES ? false : "this system does not sync directories";
 const PORTS = { brokers: [9092], controllers: [19092], http: [29092], console: null, advertised: [] };

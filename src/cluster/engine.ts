@@ -1,5 +1,5 @@
-import type { ExitCode } from "../runtime/failure.js";
-import type { BrokerPlan, ClusterPlan } from "./plan.js";
+import type { ExitCode } from "../runtime/failure.ts";
+import type { BrokerPlan, ClusterPlan } from "./plan.ts";
 
 export type EngineName = "holdfast" | "kafka";
 
@@ -46,6 +46,6 @@ export interface LogExcerpt {
 }
 
 export async function loadEngine(name: EngineName): Promise<Engine> {
-  if (name === "kafka") return new (await import("./engines/kafka.js")).KafkaEngine();
-  return new (await import("./engines/holdfast.js")).HoldfastEngine();
+  if (name === "kafka") return new (await import("./engines/kafka.ts")).KafkaEngine();
+  return new (await import("./engines/holdfast.ts")).HoldfastEngine();
 }

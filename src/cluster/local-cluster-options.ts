@@ -1,10 +1,10 @@
-import type { TopicSpec } from "../admin/topics/topic-spec.js";
-import type { BrokerEnd } from "./broker-end.js";
-import type { BrokerProcess } from "./broker-process.js";
-import type { EngineName } from "./engine.js";
-import type { ClusterPlan, ExtraListener } from "./plan.js";
-import type { ReplacedBroker } from "./replacement.js";
-import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
+import type { TopicSpec } from "../admin/topics/topic-spec.ts";
+import type { BrokerEnd } from "./broker-end.ts";
+import type { BrokerProcess } from "./broker-process.ts";
+import type { EngineName } from "./engine.ts";
+import type { ClusterPlan, ExtraListener } from "./plan.ts";
+import type { ReplacedBroker } from "./replacement.ts";
+import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.ts";
 
 export const MAX_LOCAL_BROKERS = 9;
 

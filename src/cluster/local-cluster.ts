@@ -2,35 +2,35 @@ import { randomBytes } from "node:crypto";
 import { rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import type { Loss } from "../admin/reports.js";
-import { ExitCode, Failure, ListenFailure, messageOf } from "../runtime/failure.js";
-import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "../runtime/faults/fault-state.js";
-import type { Discarded } from "../runtime/faults/volatile-disk.js";
-import { setTimeout, wallMs } from "../runtime/time/real-time.js";
-import { SkippingClock } from "../runtime/time/skipping-clock.js";
-import { BrokerDirectories } from "./broker-directories.js";
-import { explainEnd } from "./broker-end.js";
-import { sendPut } from "./broker-http.js";
-import { BrokerProcess } from "./broker-process.js";
-import { type Engine, loadEngine } from "./engine.js";
-import { ClusterFaults } from "./faults/cluster-faults.js";
-import type { Corruption, CorruptionSpec } from "./faults/corruption.js";
-import { type PowerLoss, PowerLosses, powerLossOf } from "./faults/power-losses.js";
-import { Guardian } from "./guardian.js";
-import type { ClusterObserver, LocalClusterOptions } from "./local-cluster-options.js";
-import { hasLogBytes } from "./log-bytes.js";
-import { makePlan, releaseResources, writeConfiguration } from "./make-plan.js";
-import { placementOf } from "./placement.js";
-import { bootstrapServersOf, type ClusterPlan } from "./plan.js";
-import { retryOnOtherPorts } from "./port-race.js";
-import { type RunningCluster, requireBroker } from "./running-cluster.js";
-import { createClusterUser, ownRuntime } from "./security/cluster-login.js";
-import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
-import { stopCleanly } from "./stop-in-order.js";
-import { asFailure } from "./system-failure.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import type { Loss } from "../admin/reports.ts";
+import { ExitCode, Failure, ListenFailure, messageOf } from "../runtime/failure.ts";
+import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "../runtime/faults/fault-state.ts";
+import type { Discarded } from "../runtime/faults/volatile-disk.ts";
+import { setTimeout, wallMs } from "../runtime/time/real-time.ts";
+import { SkippingClock } from "../runtime/time/skipping-clock.ts";
+import { BrokerDirectories } from "./broker-directories.ts";
+import { explainEnd } from "./broker-end.ts";
+import { sendPut } from "./broker-http.ts";
+import { BrokerProcess } from "./broker-process.ts";
+import { type Engine, loadEngine } from "./engine.ts";
+import { ClusterFaults } from "./faults/cluster-faults.ts";
+import type { Corruption, CorruptionSpec } from "./faults/corruption.ts";
+import { type PowerLoss, PowerLosses, powerLossOf } from "./faults/power-losses.ts";
+import { Guardian } from "./guardian.ts";
+import type { ClusterObserver, LocalClusterOptions } from "./local-cluster-options.ts";
+import { hasLogBytes } from "./log-bytes.ts";
+import { makePlan, releaseResources, writeConfiguration } from "./make-plan.ts";
+import { placementOf } from "./placement.ts";
+import { bootstrapServersOf, type ClusterPlan } from "./plan.ts";
+import { retryOnOtherPorts } from "./port-race.ts";
+import { type RunningCluster, requireBroker } from "./running-cluster.ts";
+import { createClusterUser, ownRuntime } from "./security/cluster-login.ts";
+import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.ts";
+import { stopCleanly } from "./stop-in-order.ts";
+import { asFailure } from "./system-failure.ts";
 
-export { type ClusterObserver, DEFAULT_OPTIONS, type LocalClusterOptions } from "./local-cluster-options.js";
+export { type ClusterObserver, DEFAULT_OPTIONS, type LocalClusterOptions } from "./local-cluster-options.ts";
 
 /** Delay between attempts to reach a starting broker, in ms. */
 const RETRY_MS = 20;
@@ -134,7 +134,7 @@ export class LocalCluster implements RunningCluster {
     try {
       await writeConfiguration(plan, engine);
       const clock = new SkippingClock(from?.skips);
-      if (from !== null) (await import("./snapshots/write-directories.js")).writeDirectories(from, plan.brokers, clock);
+      if (from !== null) (await import("./snapshots/write-directories.ts")).writeDirectories(from, plan.brokers, clock);
       const directories = new BrokerDirectories(plan, engine);
       await directories.format();
       cancel?.throwIfAborted();
@@ -193,14 +193,14 @@ export class LocalCluster implements RunningCluster {
     const addresses = this.plan.brokers.map(({ port }) => ({ host: this.plan.host, port }));
     // This module imports the protocol definitions, which is slow, so load it while the brokers
     // start.
-    const { waitForBrokers, waitForTopics } = await import("../admin/readiness.js");
+    const { waitForBrokers, waitForTopics } = await import("../admin/readiness.ts");
     const { security = null, ownLogin } = this.plan;
     if (ownLogin) this.runtime ??= await ownRuntime(ownLogin);
     if (security !== null) this.runtime = await createClusterUser(security, addresses, watch);
     const securedWatch = { ...watch, runtime: this.runtime };
     const missing = await waitForBrokers(addresses, securedWatch);
     if (missing === null && options.from && placementOf(this.plan) !== null)
-      await (await import("../admin/topics/preferred-leaders.js")).restorePreferredLeaders(addresses, securedWatch);
+      await (await import("../admin/topics/preferred-leaders.ts")).restorePreferredLeaders(addresses, securedWatch);
     if (missing === null && options.topics.length === 0) return;
     const unready =
       missing ??
@@ -252,7 +252,7 @@ export class LocalCluster implements RunningCluster {
       );
     }
     this.powerLosses.requireAllStarted();
-    const { snapshotFromFiles } = await import("./snapshots/stored-cluster.js");
+    const { snapshotFromFiles } = await import("./snapshots/stored-cluster.ts");
     const { clusterId, properties, brokers } = this.plan;
     const resumes = this.brokers.filter(({ state }) => state === "running").map((broker) => broker.pause());
     try {
@@ -275,7 +275,7 @@ export class LocalCluster implements RunningCluster {
 
   async recordLosses(id: number): Promise<void> {
     // This module imports the protocol definitions, so load it only when needed.
-    const { findSoleReplicas } = await import("./faults/losses.js");
+    const { findSoleReplicas } = await import("./faults/losses.ts");
     this.losses.push(...(await findSoleReplicas(this, id)));
   }
 
@@ -308,8 +308,8 @@ export class LocalCluster implements RunningCluster {
   async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {
     const { dataDir } = this.broker(id).plan;
     const [{ corruptLog }, { NodeDisk }] = await Promise.all([
-      import("./faults/corrupt-log.js"),
-      import("../runtime/disk/disk.js"),
+      import("./faults/corrupt-log.ts"),
+      import("../runtime/disk/disk.ts"),
     ]);
     return corruptLog(new NodeDisk(), id, dataDir, spec);
   }

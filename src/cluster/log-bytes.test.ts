@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { hasLogBytes } from "./log-bytes.js";
+import { hasLogBytes } from "./log-bytes.ts";
 
 test("a partition has records only if one of its segments is not empty", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), "holdfast-log-bytes-"));

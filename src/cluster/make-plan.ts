@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { formatProperties } from "../core/config/properties.js";
-import { sourceProtectionPath } from "../core/security/source-protection.js";
-import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
+import { formatProperties } from "../core/config/properties.ts";
+import { sourceProtectionPath } from "../core/security/source-protection.ts";
+import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
 import {
   createTemporaryDirectory,
   type ExistingCluster,
@@ -12,12 +12,12 @@ import {
   release,
   removeTemporary,
   saveClusterState,
-} from "./data-directory.js";
-import type { Engine } from "./engine.js";
-import { newUuid } from "./engines/meta-properties.js";
-import type { Guardian } from "./guardian.js";
-import { type ClusterObserver, DEFAULT_OPTIONS, type LocalClusterOptions } from "./local-cluster-options.js";
-import { type BrokerPlan, brokerProperties, type ClusterPlan } from "./plan.js";
+} from "./data-directory.ts";
+import type { Engine } from "./engine.ts";
+import { newUuid } from "./engines/meta-properties.ts";
+import type { Guardian } from "./guardian.ts";
+import { type ClusterObserver, DEFAULT_OPTIONS, type LocalClusterOptions } from "./local-cluster-options.ts";
+import { type BrokerPlan, brokerProperties, type ClusterPlan } from "./plan.ts";
 import {
   type ChosenPorts,
   type ClusterPorts,
@@ -28,9 +28,9 @@ import {
   portsForBrokers,
   releasePorts,
   requirePorts,
-} from "./port-plan.js";
-import { withReplacedBrokers } from "./replacement.js";
-import { openSecurity, requireAuthorizedBrokers, wasSecured } from "./security/cluster-security.js";
+} from "./port-plan.ts";
+import { withReplacedBrokers } from "./replacement.ts";
+import { openSecurity, requireAuthorizedBrokers, wasSecured } from "./security/cluster-security.ts";
 
 const HOST = "127.0.0.1";
 const IPV6_LOOPBACK = "::1";
@@ -115,7 +115,7 @@ export async function makePlan(
       await saveClusterState(directory, { format: 1, engine: engine.name, clusterId, ports: savedPorts });
     }
     if (options.secure !== "oauth" && clusterPlan.security?.oauth === undefined) return clusterPlan;
-    return (await import("./security/open-issuer.js")).withIssuer(clusterPlan, securityOptions);
+    return (await import("./security/open-issuer.ts")).withIssuer(clusterPlan, securityOptions);
   }
 
   async function reserveNewPorts(brokers: number, secondHost: string | null): Promise<ChosenPorts> {

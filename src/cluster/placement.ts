@@ -1,5 +1,5 @@
 // Chooses the number that decides which brokers lead and coordinate: docs/guide/placement.md.
-import { ExitCode, Failure } from "../runtime/failure.js";
+import { ExitCode, Failure } from "../runtime/failure.ts";
 
 export const PLACEMENT_CONFIG = "holdfast.placement";
 export const PLACEMENT_VARIABLE = "HOLDFAST_PLACEMENT";

@@ -1,8 +1,8 @@
-import { hostPortText } from "../core/base/network-address.js";
-import { clusterDefaults } from "./cluster-defaults.js";
-import type { ClusterPorts } from "./port-plan.js";
-import { type ClusterSecurity, securityProperties } from "./security/cluster-security.js";
-import type { TokenIssuer } from "./security/token-issuer.js";
+import { hostPortText } from "../core/base/network-address.ts";
+import { clusterDefaults } from "./cluster-defaults.ts";
+import type { ClusterPorts } from "./port-plan.ts";
+import { type ClusterSecurity, securityProperties } from "./security/cluster-security.ts";
+import type { TokenIssuer } from "./security/token-issuer.ts";
 
 /** The fixed layout of a local cluster, which is decided before any broker starts. */
 export interface ClusterPlan {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { choosePorts, type PortPreferences, releasePorts } from "./port-plan.js";
+import { choosePorts, type PortPreferences, releasePorts } from "./port-plan.ts";
 
 const preferences: PortPreferences = {
   brokers: 3,

@@ -1,5 +1,5 @@
 import { createServer, type Server } from "node:net";
-import { wallMs } from "../runtime/time/real-time.js";
+import { wallMs } from "../runtime/time/real-time.ts";
 
 /**
  * Coordinates the ports of all programs on this machine that start clusters. A port on which

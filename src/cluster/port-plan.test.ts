@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createServer, type Server } from "node:net";
 import { test } from "node:test";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { choosePorts, type PortPreferences } from "./port-plan.js";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { choosePorts, type PortPreferences } from "./port-plan.ts";
 
 const anyPorts: PortPreferences = {
   brokers: 3,

@@ -1,7 +1,7 @@
 import { createConnection, createServer } from "node:net";
 import { networkInterfaces } from "node:os";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import { BLOCK_PORTS, freePorts, reservePorts, takePorts } from "./port-blocks.js";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import { BLOCK_PORTS, freePorts, reservePorts, takePorts } from "./port-blocks.ts";
 
 /** The ports of a local cluster, indexed by broker. */
 export interface ClusterPorts {

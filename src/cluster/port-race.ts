@@ -1,5 +1,5 @@
-import { ListenFailure } from "../runtime/failure.js";
-import { hasSavedPorts } from "./data-directory.js";
+import { ListenFailure } from "../runtime/failure.ts";
+import { hasSavedPorts } from "./data-directory.ts";
 
 /** The limit ends the attempts if other ports do not help, as with a fixed port in the brokers' configs. */
 const MAX_ATTEMPTS = 5;

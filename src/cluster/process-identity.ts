@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { bootId } from "../runtime/time/boot-id.js";
+import { bootId } from "../runtime/time/boot-id.ts";
 
 /**
  * The identity of a process, as saved in files. Process ids are reused, so on Linux the identity

@@ -1,7 +1,7 @@
 import type { ChildProcess, StdioOptions } from "node:child_process";
 import type { Writable } from "node:stream";
-import { Failure } from "../runtime/failure.js";
-import { RESUME_VARIABLE, type SupervisorMessage } from "../runtime/process/supervisor-messages.js";
+import { Failure } from "../runtime/failure.ts";
+import { RESUME_VARIABLE, type SupervisorMessage } from "../runtime/process/supervisor-messages.ts";
 
 export type BrokerSignal = "SIGTERM" | "SIGKILL" | "SIGSTOP" | "SIGCONT";
 

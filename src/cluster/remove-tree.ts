@@ -1,4 +1,4 @@
-import type { Disk } from "../core/ports/index.js";
+import type { Disk } from "../core/ports/index.ts";
 
 /** Removes a directory recursively. Rejects with a DiskError. */
 export function removeTree(disk: Disk, path: string): Promise<void> {

@@ -1,10 +1,10 @@
 // A cluster that replaces a test suite's brokers: docs/decisions/0104-keep-a-suites-listeners-apart-from-our-own.md.
 
 import { randomUUID } from "node:crypto";
-import { hostPortText } from "../core/base/network-address.js";
-import { formatJaas } from "../core/config/security/jaas.js";
-import type { BrokerPlan, ClusterPlan } from "./plan.js";
-import { reserveFurtherPorts } from "./port-plan.js";
+import { hostPortText } from "../core/base/network-address.ts";
+import { formatJaas } from "../core/config/security/jaas.ts";
+import type { BrokerPlan, ClusterPlan } from "./plan.ts";
+import { reserveFurtherPorts } from "./port-plan.ts";
 
 const REGISTRY_PROTOCOL = "holdfast.schema.registry.protocol";
 const OWN_LISTENER = "HOLDFAST";

@@ -1,13 +1,13 @@
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import type { Loss } from "../admin/reports.js";
-import type { BrokerEvent, EventFeed, EventScope } from "../core/base/events.js";
-import { ExitCode, Failure } from "../runtime/failure.js";
-import type { Engine } from "./engine.js";
-import type { ClusterFaults } from "./faults/cluster-faults.js";
-import type { Corruption, CorruptionSpec } from "./faults/corruption.js";
-import type { PowerLoss } from "./faults/power-losses.js";
-import type { BrokerPlan, ClusterPlan } from "./plan.js";
-import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import type { Loss } from "../admin/reports.ts";
+import type { BrokerEvent, EventFeed, EventScope } from "../core/base/events.ts";
+import { ExitCode, Failure } from "../runtime/failure.ts";
+import type { Engine } from "./engine.ts";
+import type { ClusterFaults } from "./faults/cluster-faults.ts";
+import type { Corruption, CorruptionSpec } from "./faults/corruption.ts";
+import type { PowerLoss } from "./faults/power-losses.ts";
+import type { BrokerPlan, ClusterPlan } from "./plan.ts";
+import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.ts";
 
 /**
  * State of a broker. `pause` and `resume` switch between `running` and `paused`. From either state,

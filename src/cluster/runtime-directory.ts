@@ -1,13 +1,13 @@
 import { access, constants, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
-import { replaceFile } from "../runtime/disk/held-files.js";
-import { Failure, messageOf } from "../runtime/failure.js";
-import { acceptsControl } from "./control.js";
-import { createPrivateDirectory, userName } from "./data-directory.js";
-import type { EngineName } from "./engine.js";
-import { isAlive, isExact, type ProcessIdentity } from "./process-identity.js";
-import { asFailure } from "./system-failure.js";
+import { replaceFile } from "../runtime/disk/held-files.ts";
+import { Failure, messageOf } from "../runtime/failure.ts";
+import { acceptsControl } from "./control.ts";
+import { createPrivateDirectory, userName } from "./data-directory.ts";
+import type { EngineName } from "./engine.ts";
+import { isAlive, isExact, type ProcessIdentity } from "./process-identity.ts";
+import { asFailure } from "./system-failure.ts";
 
 /** Describes a cluster started by `holdfast up` or `exec`, so that other commands can find it. */
 export interface ClusterRecord {

@@ -1,5 +1,5 @@
-import { wallMs } from "../runtime/time/real-time.js";
-import { type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.js";
+import { wallMs } from "../runtime/time/real-time.ts";
+import { type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.ts";
 
 /**
  * Shuts down all running brokers within `STOP_LIMIT_MS`. Stops them one at a time while a majority

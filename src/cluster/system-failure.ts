@@ -1,6 +1,6 @@
-import { explainSystemError } from "../core/base/system-error.js";
-import { withDiskName } from "../runtime/disk/mounted-disk.js";
-import { Failure } from "../runtime/failure.js";
+import { explainSystemError } from "../core/base/system-error.ts";
+import { withDiskName } from "../runtime/disk/mounted-disk.ts";
+import { Failure } from "../runtime/failure.ts";
 
 /**
  * Converts a system error, such as a full disk, to a `Failure` that suggests a remedy. Returns

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeAccess, describeAcl } from "./access.js";
+import { describeAccess, describeAcl } from "./access.ts";
 
 const entry = (principal: string, operation: string, permission = "allow", host = "*") => {
   return { principal, operation, permission, host };

@@ -1,6 +1,6 @@
 // Describes ACLs in plain sentences. Used by the console's server and by its pages.
 
-import type { Acl } from "./shapes.js";
+import type { Acl } from "./shapes.ts";
 
 /** The parts of an access control entry that matter when the resource is known. */
 export interface Entry {

@@ -1,5 +1,5 @@
-import type { ConsoleEvent, Hello } from "./event.js";
-import type { MomentRuns } from "./moments.js";
+import type { ConsoleEvent, Hello } from "./event.ts";
+import type { MomentRuns } from "./moments.ts";
 
 export interface Watcher {
   onHello(hello: Hello): void;

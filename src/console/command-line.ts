@@ -1,6 +1,6 @@
 // Builds the POSIX shell commands that pages show.
 
-import type { ProduceRequest } from "./shapes.js";
+import type { ProduceRequest } from "./shapes.ts";
 
 /**
  * Returns a `holdfast` command line that has `words` as its arguments and targets the cluster shown

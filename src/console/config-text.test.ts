@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { diffConfigs, formatConfig, parseConfig } from "./config-text.js";
+import { diffConfigs, formatConfig, parseConfig } from "./config-text.ts";
 
 test("values with line breaks, quotation marks and backslashes round-trip through the text form", () => {
   const config = { query: "SELECT *\n\nWHERE a=1\n", script: 'a\n"""\nb', fence: '"""', regex: "a\\.b", name: '"A"' };

@@ -1,8 +1,8 @@
 // The requests and responses of the routes for dead letters.
 
-import type { DeadLetterContext } from "../admin/dead-letters/context.js";
-import type { ContentSource, ErrorGroup, LetterState, ResendReport } from "../admin/dead-letters/reports.js";
-import type { Message } from "./shapes.js";
+import type { DeadLetterContext } from "../admin/dead-letters/context.ts";
+import type { ContentSource, ErrorGroup, LetterState, ResendReport } from "../admin/dead-letters/reports.ts";
+import type { Message } from "./shapes.ts";
 
 export interface LetterSelection {
   readonly topic: string;

@@ -1,7 +1,7 @@
 // Folds the changes of many partitions into one row for their common cause.
 
-import type { ConsoleEvent } from "./event.js";
-import { counted } from "./units.js";
+import type { ConsoleEvent } from "./event.ts";
+import { counted } from "./units.ts";
 
 /** Fewer events keep their own rows. */
 const MIN_EVENTS = 10;

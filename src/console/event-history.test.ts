@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "./event.js";
-import { EventHistory, MAX_EVENTS_PER_KIND } from "./event-history.js";
+import type { ConsoleEvent } from "./event.ts";
+import { EventHistory, MAX_EVENTS_PER_KIND } from "./event-history.ts";
 
 function historyOf(events: readonly Omit<ConsoleEvent, "seq" | "tNs" | "broker">[]): EventHistory {
   const history = new EventHistory();

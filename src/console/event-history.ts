@@ -1,5 +1,5 @@
-import { RECORD_KINDS } from "../core/base/events.js";
-import type { ConsoleEvent, ConsoleEventKind } from "./event.js";
+import { RECORD_KINDS } from "../core/base/events.ts";
+import type { ConsoleEvent, ConsoleEventKind } from "./event.ts";
 
 /** Number of events that the history keeps of each kind. */
 export const MAX_EVENTS_PER_KIND = 1000;

@@ -1,7 +1,7 @@
 // The words in which the Events page describes an event.
 
-import type { ConsoleEvent } from "./event.js";
-import { count, counted, formatDuration, formatOffsets } from "./units.js";
+import type { ConsoleEvent } from "./event.ts";
+import { count, counted, formatDuration, formatOffsets } from "./units.ts";
 
 const RESOURCE_TYPES: Readonly<Record<number, string>> = { 2: "topic", 4: "broker", 16: "client metrics", 32: "group" };
 const ACCESS_KINDS: readonly string[] = ["acl", "quota", "user"];

@@ -1,4 +1,4 @@
-import type { BrokerEvent, BrokerEventKind } from "../core/base/events.js";
+import type { BrokerEvent, BrokerEventKind } from "../core/base/events.ts";
 
 /** An event in the form that the console sends to its pages and writes to saved runs. */
 export interface ConsoleEvent extends Omit<BrokerEvent, "kind"> {

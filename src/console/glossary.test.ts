@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { TERMS } from "../learn/story/terms.js";
-import { readGlossary } from "./glossary.js";
+import { TERMS } from "../learn/story/terms.ts";
+import { readGlossary } from "./glossary.ts";
 
-const sections = readGlossary(readFileSync(new URL("../../../docs/guide/concepts.md", import.meta.url), "utf8"));
+const sections = readGlossary(readFileSync(new URL("../../docs/guide/concepts.md", import.meta.url), "utf8"));
 const terms = sections.flatMap((section) => section.terms);
 
 test("the console's glossary contains every section of the guide as plain text", () => {

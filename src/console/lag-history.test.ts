@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LagHistory } from "./lag-history.js";
+import { LagHistory } from "./lag-history.ts";
 
 test("a person gets a group's shared history only after reading the offsets of all its partitions", () => {
   const [orders, payroll] = ["orders", "payroll"].map((topic) => ({

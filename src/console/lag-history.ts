@@ -1,6 +1,6 @@
-import { lastMove, measureRates, RATE_WINDOW_MS, type Sample } from "./lag-rates.js";
-import { type GroupTrends, HISTORY_MS, type Point, type Rates, type Reading } from "./shapes.js";
-import { partitionName } from "./why-lag.js";
+import { lastMove, measureRates, RATE_WINDOW_MS, type Sample } from "./lag-rates.ts";
+import { type GroupTrends, HISTORY_MS, type Point, type Rates, type Reading } from "./shapes.ts";
+import { partitionName } from "./why-lag.ts";
 
 /** Maximum number of partitions with a history, counted once per group. Each has at most 70 samples. */
 const MAX_PARTITIONS = 5_000;

@@ -1,6 +1,6 @@
 // Measures how fast records arrive in a partition and how fast a group reads them.
 
-import type { Rates } from "./shapes.js";
+import type { Rates } from "./shapes.ts";
 
 /** A group's offsets in one partition at time `at`, in ms. */
 export interface Sample {

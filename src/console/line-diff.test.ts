@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../core/base/random.js";
-import { diffLines } from "./line-diff.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { diffLines } from "./line-diff.ts";
 
 test("a diff shows a changed line as removed and added, and an identical line as unchanged", () => {
   const shown = diffLines("a\nb\nc", "a\nx\nc\nd").map(({ kind, text }) => `${kind} ${text}`);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HIDDEN_LAG_REFRESH_MS, LAG_REFRESH_MS, MAX_GROUPS_PER_ROUND, nextRound } from "./lag-rounds.js";
-import { nextSort, sortRows } from "./sort.js";
+import { HIDDEN_LAG_REFRESH_MS, LAG_REFRESH_MS, MAX_GROUPS_PER_ROUND, nextRound } from "./lag-rounds.ts";
+import { nextSort, sortRows } from "./sort.ts";
 
 function groups(from: number, to: number): { group: string }[] {
   return Array.from({ length: to - from }, (_, index) => ({ group: `g${from + index}` }));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatTimestamp, formatTimestampInput } from "./moment.js";
+import { formatTimestamp, formatTimestampInput } from "./moment.ts";
 
 test("timestamps that are valid dates are shown in the user's time zone", () => {
   const noon = new Date(2026, 11, 17, 12, 30, 5, 7);

@@ -1,8 +1,8 @@
 // Describes partitions that do not take writes, in the same words on every page.
 
-import { clientAbilities } from "../admin/health/abilities.js";
-import type { Status } from "./shapes.js";
-import { counted } from "./units.js";
+import { clientAbilities } from "../admin/health/abilities.ts";
+import type { Status } from "./shapes.ts";
+import { counted } from "./units.ts";
 
 type Health = Pick<NonNullable<Status["status"]>, "offline" | "underMinIsr">;
 

@@ -1,6 +1,6 @@
 // Describes which records the message list shows, so that nobody mistakes a part for the whole topic.
 
-import { count, counted } from "./units.js";
+import { count, counted } from "./units.ts";
 
 /** The records that the page has loaded. */
 export interface Loaded {

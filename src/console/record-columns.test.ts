@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pathText } from "../admin/search/condition.js";
-import { excerpt, fieldText, parseColumns } from "./record-columns.js";
+import { pathText } from "../admin/search/condition.ts";
+import { excerpt, fieldText, parseColumns } from "./record-columns.ts";
 
 function cells(text: string, columns: string): (string | null)[] {
   const value = { bytes: text.length, text, hex: null, cut: false, decoded: null };

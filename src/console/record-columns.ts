@@ -1,12 +1,12 @@
 // Fields of records as columns of the message list, and the place of a search's match.
 
-import { comparisonsIn, type Path, type PathStep, parseCondition, pathText } from "../admin/search/condition.js";
-import { member } from "../admin/search/field-walk.js";
-import { withAnySpacing } from "../admin/search/record-filter.js";
-import { unescaped } from "../admin/search/scalars.js";
-import { Failure } from "../runtime/failure.js";
-import { isJson, quoteLongNumbers } from "../schemas/json-text.js";
-import type { Message, Shown } from "./shapes.js";
+import { comparisonsIn, type Path, type PathStep, parseCondition, pathText } from "../admin/search/condition.ts";
+import { member } from "../admin/search/field-walk.ts";
+import { withAnySpacing } from "../admin/search/record-filter.ts";
+import { unescaped } from "../admin/search/scalars.ts";
+import { Failure } from "../runtime/failure.ts";
+import { isJson, quoteLongNumbers } from "../schemas/json-text.ts";
+import type { Message, Shown } from "./shapes.ts";
 
 export interface FieldColumn {
   /** The path as a condition has it, such as `json.data.total`. */

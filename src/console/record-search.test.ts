@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keepMatches } from "./record-search.js";
-import type { Message } from "./shapes.js";
+import { keepMatches } from "./record-search.ts";
+import type { Message } from "./shapes.ts";
 
 function record(offset: number, text: string, cut = false): Message {
   const value = { bytes: text.length, text, hex: null, cut, decoded: null };

@@ -1,7 +1,7 @@
-import { Matcher, type RecordFilter } from "../admin/search/record-filter.js";
-import type { DecodedParts, SearchedRecord } from "../admin/search/record-view.js";
-import type { StepRequest } from "../admin/search/stepped-search.js";
-import { CHOSEN_FORMAT, type Message, type Shown } from "./shapes.js";
+import { Matcher, type RecordFilter } from "../admin/search/record-filter.ts";
+import type { DecodedParts, SearchedRecord } from "../admin/search/record-view.ts";
+import type { StepRequest } from "../admin/search/stepped-search.ts";
+import { CHOSEN_FORMAT, type Message, type Shown } from "./shapes.ts";
 
 // The parts of the search that the server and the page share.
 

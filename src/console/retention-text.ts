@@ -1,7 +1,7 @@
 // Describes what a change of retention would delete, for the pages and the command line.
 
-import type { RetentionLoss, RetentionPreview } from "../admin/reports.js";
-import { configQuantity, count, counted } from "./units.js";
+import type { RetentionLoss, RetentionPreview } from "../admin/reports.ts";
+import { configQuantity, count, counted } from "./units.ts";
 
 /** Returns whether the change may remove records that exist now, and so needs a confirmation. */
 export function mayLoseRecords({ losses, unknown }: RetentionPreview): boolean {

@@ -1,7 +1,7 @@
 // Types of the responses that the console's server sends to its pages. This file imports only types
 // from the server's code.
 
-import type { SchemaChoice } from "../admin/registry/registry-reports.js";
+import type { SchemaChoice } from "../admin/registry/registry-reports.ts";
 import type {
   BrokerVersions,
   ClusterStatus,
@@ -11,13 +11,13 @@ import type {
   PartitionReading,
   PartitionReport,
   TopicReport,
-} from "../admin/reports.js";
-import type { UndoEntry, UndoList, UndoProgress } from "../admin/undo-reports.js";
+} from "../admin/reports.ts";
+import type { UndoEntry, UndoList, UndoProgress } from "../admin/undo-reports.ts";
 
-export type { ClientMetric, ClientsReport, ConnectedClient } from "../admin/clients/client-reports.js";
-export type * from "../admin/groups/share-deliveries-report.js";
-export type { StreamsReport, StreamsTask, Subtopology } from "../admin/groups/streams-report.js";
-export type * from "../admin/registry/registry-reports.js";
+export type { ClientMetric, ClientsReport, ConnectedClient } from "../admin/clients/client-reports.ts";
+export type * from "../admin/groups/share-deliveries-report.ts";
+export type { StreamsReport, StreamsTask, Subtopology } from "../admin/groups/streams-report.ts";
+export type * from "../admin/registry/registry-reports.ts";
 export type {
   BrokerVersions,
   ConfigEntry,
@@ -36,11 +36,11 @@ export type {
   TopicReport as Topic,
   TransactionReport,
   TransactionsReport,
-} from "../admin/reports.js";
+} from "../admin/reports.ts";
 
-import type { ApplicationReport } from "../admin/applications/incident.js";
+import type { ApplicationReport } from "../admin/applications/incident.ts";
 
-export type { CopyList, ListedCopy, UndoProgress, UndoResult } from "../admin/undo-reports.js";
+export type { CopyList, ListedCopy, UndoProgress, UndoResult } from "../admin/undo-reports.ts";
 
 export interface TopicThrottle {
   /** Lowest replication throttle of any broker, in bytes per second; null if the topic is not throttled. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HISTORY_MS } from "./shapes.js";
-import { ThroughputHistory } from "./throughput-history.js";
+import { HISTORY_MS } from "./shapes.ts";
+import { ThroughputHistory } from "./throughput-history.ts";
 
 const orders = (ends: number, counted = 1) => [{ name: "orders", isInternal: false, ends, counted }];
 

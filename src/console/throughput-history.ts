@@ -1,4 +1,4 @@
-import { HISTORY_MS, type Throughput, type TopicEndOffsets } from "./shapes.js";
+import { HISTORY_MS, type Throughput, type TopicEndOffsets } from "./shapes.ts";
 
 /** Minimum time between two samples, in ms. It limits their number, however many pages poll. */
 export const MIN_SAMPLE_GAP_MS = 1_500;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { configQuantity } from "./units.js";
+import { configQuantity } from "./units.ts";
 
 test("durations and sizes in configs are shown with a unit", () => {
   const cases = [

@@ -1,6 +1,6 @@
 // Formats numbers, sizes and durations for the pages.
 
-import { formatBytes } from "../core/base/text.js";
+import { formatBytes } from "../core/base/text.ts";
 
 export { formatBytes };
 

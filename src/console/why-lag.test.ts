@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { partitionLag } from "../admin/groups/partition-lag.js";
-import { LagHistory } from "./lag-history.js";
-import { type GroupTrends, HISTORY_MS, type Reading } from "./shapes.js";
-import { formatDuration } from "./units.js";
-import { explainLag, lagText } from "./why-lag.js";
+import { partitionLag } from "../admin/groups/partition-lag.ts";
+import { LagHistory } from "./lag-history.ts";
+import { type GroupTrends, HISTORY_MS, type Reading } from "./shapes.ts";
+import { formatDuration } from "./units.ts";
+import { explainLag, lagText } from "./why-lag.ts";
 
 const ORDERS: Reading = {
   topic: "orders",

@@ -1,7 +1,7 @@
 // Explains why a group lags, based on its offsets and rates.
 
-import type { GroupLag, GroupTrends, Rates, Reading } from "./shapes.js";
-import { count, counted, formatDuration } from "./units.js";
+import type { GroupLag, GroupTrends, Rates, Reading } from "./shapes.ts";
+import { count, counted, formatDuration } from "./units.ts";
 
 /** Time without a commit after which a consumer counts as stuck, in ms. */
 const STUCK_MS = 15_000;

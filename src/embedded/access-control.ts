@@ -1,15 +1,15 @@
-import { type Acl, createAcl, deleteAcls, describeAcls } from "../admin/access/acls.js";
-import { setPassword } from "../admin/access/users.js";
-import type { Admin } from "../admin/admin.js";
-import type { BrokerViews } from "../admin/broker-views.js";
-import { securedRuntime } from "../admin/client/client-security.js";
-import { pause, waitForBrokers } from "../admin/readiness.js";
-import { awakeRuntime } from "../cluster/awake-runtime.js";
-import type { ClusterPlan } from "../cluster/plan.js";
-import { CLIENT_MECHANISM, javaSettings } from "../cluster/security/cluster-security.js";
-import { Failure } from "../runtime/failure.js";
-import { servedMs } from "../runtime/time/served-time.js";
-import { formatValue, HoldfastError } from "./error.js";
+import { type Acl, createAcl, deleteAcls, describeAcls } from "../admin/access/acls.ts";
+import { setPassword } from "../admin/access/users.ts";
+import type { Admin } from "../admin/admin.ts";
+import type { BrokerViews } from "../admin/broker-views.ts";
+import { securedRuntime } from "../admin/client/client-security.ts";
+import { pause, waitForBrokers } from "../admin/readiness.ts";
+import { awakeRuntime } from "../cluster/awake-runtime.ts";
+import type { ClusterPlan } from "../cluster/plan.ts";
+import { CLIENT_MECHANISM, javaSettings } from "../cluster/security/cluster-security.ts";
+import { Failure } from "../runtime/failure.ts";
+import { servedMs } from "../runtime/time/served-time.ts";
+import { formatValue, HoldfastError } from "./error.ts";
 
 const POLL_MS = 5;
 

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import type { RunningCluster } from "../cluster/running-cluster.js";
-import { listenToBrokers } from "./broker-events.js";
+import type { RunningCluster } from "../cluster/running-cluster.ts";
+import { listenToBrokers } from "./broker-events.ts";
 
 test("the events of a restarted broker process are read from the beginning", async () => {
   const broker = { plan: { id: 1, httpPort: 0 }, state: "running", pid: 100 };

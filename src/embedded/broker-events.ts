@@ -1,6 +1,6 @@
-import { EventSource, type StreamedEvent } from "../admin/event-source.js";
-import type { RunningCluster } from "../cluster/running-cluster.js";
-import type { BrokerEvent } from "../core/base/events.js";
+import { EventSource, type StreamedEvent } from "../admin/event-source.ts";
+import type { RunningCluster } from "../cluster/running-cluster.ts";
+import type { BrokerEvent } from "../core/base/events.ts";
 
 const SOURCE_OPTIONS = { retryMs: 20, keepsProcessAlive: false };
 

@@ -1,6 +1,6 @@
-import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
-import type { PowerLoss } from "../cluster/faults/power-losses.js";
-import type { Fault } from "./faults.js";
+import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.ts";
+import type { PowerLoss } from "../cluster/faults/power-losses.ts";
+import type { Fault } from "./faults.ts";
 
 /** One broker of a cluster, with methods to inject faults and recover from them. */
 export interface BrokerHandle {

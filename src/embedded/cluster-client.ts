@@ -1,19 +1,19 @@
-import type { Admin } from "../admin/admin.js";
-import { alterConfigs, type ConfigChange } from "../admin/configs.js";
-import { topicExists } from "../admin/lookups.js";
-import { pause } from "../admin/readiness.js";
-import type { Explanation } from "../admin/reports.js";
-import { internalContents } from "../admin/topics/internal-contents.js";
-import { createTopic, deleteTopicAndWait } from "../admin/topics/topics.js";
-import { Failure, NoResponseFailure } from "../runtime/failure.js";
-import { servedMs } from "../runtime/time/served-time.js";
-import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
-import { HoldfastError, type HoldfastErrorCode } from "./error.js";
-import { TOPIC_WARNING } from "./lifecycle/client-warnings.js";
-import type { ClusterAccess } from "./lifecycle/cluster-access.js";
-import { RestoredFailure } from "./lifecycle/restore-queue.js";
-import { checkOptionNames, checkStrings, type ResolvedTopic, resolveTopic } from "./options.js";
-import { lacksPlacement, notePlacement } from "./placement/placement-note.js";
+import type { Admin } from "../admin/admin.ts";
+import { alterConfigs, type ConfigChange } from "../admin/configs.ts";
+import { topicExists } from "../admin/lookups.ts";
+import { pause } from "../admin/readiness.ts";
+import type { Explanation } from "../admin/reports.ts";
+import { internalContents } from "../admin/topics/internal-contents.ts";
+import { createTopic, deleteTopicAndWait } from "../admin/topics/topics.ts";
+import { Failure, NoResponseFailure } from "../runtime/failure.ts";
+import { servedMs } from "../runtime/time/served-time.ts";
+import { WAIT_TIMEOUT_MS } from "./default-timeout.ts";
+import { HoldfastError, type HoldfastErrorCode } from "./error.ts";
+import { TOPIC_WARNING } from "./lifecycle/client-warnings.ts";
+import type { ClusterAccess } from "./lifecycle/cluster-access.ts";
+import { RestoredFailure } from "./lifecycle/restore-queue.ts";
+import { checkOptionNames, checkStrings, type ResolvedTopic, resolveTopic } from "./options.ts";
+import { lacksPlacement, notePlacement } from "./placement/placement-note.ts";
 import {
   type NewRecord,
   type ProducedRecord,
@@ -22,12 +22,12 @@ import {
   type RecordsOptions,
   readRecords,
   type TopicRecord,
-} from "./records.js";
-import { checkField, checkMatch, type WaitMatches, type WaitName, type WaitResults } from "./wait.js";
-import { Deadline } from "./waiting/deadline.js";
-import { beforeTestEnds, explainFailure, faultLines } from "./waiting/explanation.js";
-import { runWait } from "./waiting/run-wait.js";
-import { misspellingOf } from "./waiting/topic-names.js";
+} from "./records.ts";
+import { checkField, checkMatch, type WaitMatches, type WaitName, type WaitResults } from "./wait.ts";
+import { Deadline } from "./waiting/deadline.ts";
+import { beforeTestEnds, explainFailure, faultLines } from "./waiting/explanation.ts";
+import { runWait } from "./waiting/run-wait.ts";
+import { misspellingOf } from "./waiting/topic-names.ts";
 
 const RETRY_PAUSE_MS = 25;
 
@@ -159,7 +159,7 @@ export class ClusterClient {
     const deadline = new Deadline(Infinity);
     return this.#run(async () => {
       for (const [field, value] of Object.entries(complete)) checkField(field, value, `\`${field}\``);
-      const { WATCH_MS, why } = await import("../admin/why/why.js");
+      const { WATCH_MS, why } = await import("../admin/why/why.ts");
       const found = await this.#read(async (admin) => {
         const watchMs = Math.min(WATCH_MS, Math.max(0, Math.floor(deadline.leftMs / 500) * 500));
         const formerCoordinator = history?.formerCoordinator(group);

@@ -1,18 +1,18 @@
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import { coordinatorOf } from "../admin/groups/groups.js";
-import { registryUrlFromEnvironment } from "../admin/registry/own-registry.js";
-import type { Explanation } from "../admin/reports.js";
-import { awakeRuntime } from "../cluster/awake-runtime.js";
-import { ClusterClient, type WhyQuestion } from "./cluster-client.js";
-import { HoldfastError, withHoldfastErrors } from "./error.js";
-import { Namespace } from "./namespace.js";
-import { checkOptionNames, invalidValue, type TopicSpec } from "./options.js";
-import { type CoordinatorKey, resolveKey } from "./placement/coordinators.js";
-import { fetchPlacement } from "./placement/placement-note.js";
-import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
-import { RemoteAccess } from "./remote-access.js";
-import { BROKERS_VARIABLE, CONFIG_VARIABLE } from "./shared-login.js";
-import type { WaitMatches, WaitName, WaitResults } from "./wait.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import { coordinatorOf } from "../admin/groups/groups.ts";
+import { registryUrlFromEnvironment } from "../admin/registry/own-registry.ts";
+import type { Explanation } from "../admin/reports.ts";
+import { awakeRuntime } from "../cluster/awake-runtime.ts";
+import { ClusterClient, type WhyQuestion } from "./cluster-client.ts";
+import { HoldfastError, withHoldfastErrors } from "./error.ts";
+import { Namespace } from "./namespace.ts";
+import { checkOptionNames, invalidValue, type TopicSpec } from "./options.ts";
+import { type CoordinatorKey, resolveKey } from "./placement/coordinators.ts";
+import { fetchPlacement } from "./placement/placement-note.ts";
+import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.ts";
+import { RemoteAccess } from "./remote-access.ts";
+import { BROKERS_VARIABLE, CONFIG_VARIABLE } from "./shared-login.ts";
+import type { WaitMatches, WaitName, WaitResults } from "./wait.ts";
 
 /** Options of `Holdfast.connect`. */
 export interface ConnectOptions {
@@ -151,6 +151,6 @@ async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undef
   }
   const path = commandConfig ?? process.env[CONFIG_VARIABLE];
   if (!path) return undefined;
-  const { runtimeFromFile } = await import("../admin/client/client-security.js");
+  const { runtimeFromFile } = await import("../admin/client/client-security.ts");
   return runtimeFromFile(path);
 }

@@ -1,6 +1,6 @@
-import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
-import { type CorruptionSpec, DAMAGES } from "../cluster/faults/corruption.js";
-import { checkOptionNames, invalidValue, isPlainObject } from "./options.js";
+import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.ts";
+import { type CorruptionSpec, DAMAGES } from "../cluster/faults/corruption.ts";
+import { checkOptionNames, invalidValue, isPlainObject } from "./options.ts";
 
 /** Validates the argument of `corrupt` and returns it. Throws a `HoldfastError` if it is invalid. */
 export function resolveCorruption(spec: CorruptionSpec): CorruptionSpec {

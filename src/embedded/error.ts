@@ -1,4 +1,4 @@
-import { CODE_BY_EXIT_CODE, ExitCode, Failure, messageOf } from "../runtime/failure.js";
+import { CODE_BY_EXIT_CODE, ExitCode, Failure, messageOf } from "../runtime/failure.ts";
 
 /**
  * Kind of failure:

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { RunningCluster } from "../cluster/running-cluster.js";
-import type { BrokerEvent } from "../core/base/events.js";
-import { EventLog } from "./events.js";
+import type { RunningCluster } from "../cluster/running-cluster.ts";
+import type { BrokerEvent } from "../core/base/events.ts";
+import { EventLog } from "./events.ts";
 
 test("a reader gets the next event even after the log has dropped its oldest events", async () => {
   let publish = (_broker: number, _event: BrokerEvent): void => {};

@@ -1,7 +1,7 @@
-import type { RunningCluster } from "../cluster/running-cluster.js";
-import type { BrokerEvent } from "../core/base/events.js";
-import { performance } from "../runtime/time/real-time.js";
-import { listenToBrokers } from "./broker-events.js";
+import type { RunningCluster } from "../cluster/running-cluster.ts";
+import type { BrokerEvent } from "../core/base/events.ts";
+import { performance } from "../runtime/time/real-time.ts";
+import { listenToBrokers } from "./broker-events.ts";
 
 interface BaseEvent<K extends string> {
   readonly kind: K;

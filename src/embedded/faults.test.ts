@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { toClusterFaults } from "./faults.js";
+import { toClusterFaults } from "./faults.ts";
 
 test("a request fault keeps its broker, client and count for each of its APIs", () => {
   const fault = { type: "delay", errorCode: 0, ms: 5, clientId: "shop", times: 3 };

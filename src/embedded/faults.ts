@@ -1,10 +1,10 @@
-import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
-import type { ClusterFault } from "../cluster/faults/cluster-faults.js";
-import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { TOPIC_LISTS } from "../core/server/front/topic-faults.js";
-import { formatValue, HoldfastError } from "./error.js";
-import { invalidValue, isPlainObject } from "./options.js";
+import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.ts";
+import type { ClusterFault } from "../cluster/faults/cluster-faults.ts";
+import { Apis } from "../core/protocol/apis.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { TOPIC_LISTS } from "../core/server/front/topic-faults.ts";
+import { formatValue, HoldfastError } from "./error.ts";
+import { invalidValue, isPlainObject } from "./options.ts";
 
 /** Kafka's name for an API, such as "Produce", "Fetch" or "JoinGroup". */
 export type ApiName = keyof typeof Apis;

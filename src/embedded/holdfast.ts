@@ -1,46 +1,46 @@
-import type { Explanation } from "../admin/reports.js";
-import type { ChaosOptions } from "../chaos/options.js";
-import type { ChaosReport } from "../chaos/report.js";
-import { watchClientReports } from "../cluster/client-reports.js";
-import type { PowerLoss } from "../cluster/faults/power-losses.js";
-import { choosePlacement, placementOf } from "../cluster/placement.js";
-import { clientPortOf } from "../cluster/plan.js";
-import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
-import type { BrokerHandle } from "./broker-handle.js";
-import type { WhyQuestion } from "./cluster-client.js";
-import { type ConnectedCluster, type ConnectOptions, connect } from "./connected-cluster.js";
-import { asHoldfastError, HoldfastError, withHoldfastErrors } from "./error.js";
-import { EventIterable, type HoldfastEvent } from "./events.js";
-import { checkBroker, type Fault, type FaultSpec } from "./faults.js";
-import type { Hold, HoldSpec } from "./holds.js";
-import { CLIENT_WARNING } from "./lifecycle/client-warnings.js";
-import { requireRealTimers, requireRuntimeSupport } from "./lifecycle/runtime-checks.js";
-import { loadOptions, loadSeed, startCluster } from "./lifecycle/start-cluster.js";
-import { remindToStop } from "./lifecycle/stop-reminder.js";
-import { type Login, type LoginOptions, requireIssuer, type TokenOptions } from "./logins.js";
-import { Namespace } from "./namespace.js";
-import { type ClusterOptions, checkOptionNames, checkStrings, invalidValue, type TopicSpec } from "./options.js";
+import type { Explanation } from "../admin/reports.ts";
+import type { ChaosOptions } from "../chaos/options.ts";
+import type { ChaosReport } from "../chaos/report.ts";
+import { watchClientReports } from "../cluster/client-reports.ts";
+import type { PowerLoss } from "../cluster/faults/power-losses.ts";
+import { choosePlacement, placementOf } from "../cluster/placement.ts";
+import { clientPortOf } from "../cluster/plan.ts";
+import { type ClientSettings, clientSettings } from "../cluster/security/cluster-security.ts";
+import type { BrokerHandle } from "./broker-handle.ts";
+import type { WhyQuestion } from "./cluster-client.ts";
+import { type ConnectedCluster, type ConnectOptions, connect } from "./connected-cluster.ts";
+import { asHoldfastError, HoldfastError, withHoldfastErrors } from "./error.ts";
+import { EventIterable, type HoldfastEvent } from "./events.ts";
+import { checkBroker, type Fault, type FaultSpec } from "./faults.ts";
+import type { Hold, HoldSpec } from "./holds.ts";
+import { CLIENT_WARNING } from "./lifecycle/client-warnings.ts";
+import { requireRealTimers, requireRuntimeSupport } from "./lifecycle/runtime-checks.ts";
+import { loadOptions, loadSeed, startCluster } from "./lifecycle/start-cluster.ts";
+import { remindToStop } from "./lifecycle/stop-reminder.ts";
+import { type Login, type LoginOptions, requireIssuer, type TokenOptions } from "./logins.ts";
+import { Namespace } from "./namespace.ts";
+import { type ClusterOptions, checkOptionNames, checkStrings, invalidValue, type TopicSpec } from "./options.ts";
 import {
   type CoordinatorKey,
   type KillLeaderOptions,
   resolveKey,
   resolveKillOptions,
-} from "./placement/coordinators.js";
-import type { Leadership } from "./placement/leadership.js";
-import { notePlacement } from "./placement/placement-note.js";
-import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
-import { type AclSpec, resolveSecureOptions } from "./secure-options.js";
-import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
-import { Accounts } from "./started/accounts.js";
-import { HttpServices } from "./started/http-services.js";
-import { InjectedFaults } from "./started/injected-faults.js";
-import { StartedBroker } from "./started/started-broker.js";
-import { StartedCluster } from "./started/started-cluster.js";
-import { requireTopic } from "./started/waits.js";
-import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
-import { checkField, type WaitMatches, type WaitName, type WaitResults } from "./wait.js";
-import { beforeTestEnds } from "./waiting/explanation.js";
-import { testClock, withTimeLeft } from "./waiting/test-time.js";
+} from "./placement/coordinators.ts";
+import type { Leadership } from "./placement/leadership.ts";
+import { notePlacement } from "./placement/placement-note.ts";
+import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.ts";
+import { type AclSpec, resolveSecureOptions } from "./secure-options.ts";
+import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.ts";
+import { Accounts } from "./started/accounts.ts";
+import { HttpServices } from "./started/http-services.ts";
+import { InjectedFaults } from "./started/injected-faults.ts";
+import { StartedBroker } from "./started/started-broker.ts";
+import { StartedCluster } from "./started/started-cluster.ts";
+import { requireTopic } from "./started/waits.ts";
+import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.ts";
+import { checkField, type WaitMatches, type WaitName, type WaitResults } from "./wait.ts";
+import { beforeTestEnds } from "./waiting/explanation.ts";
+import { testClock, withTimeLeft } from "./waiting/test-time.ts";
 
 /** Time that brokers may need to learn about a new topic, in ms. */
 const NEW_TOPIC_TIMEOUT_MS = 2_000;
@@ -128,7 +128,7 @@ export class Holdfast implements AsyncDisposable {
       const { topics, readyTimeoutMs, replaced, compose } = resolved;
       if (warning !== null) warn(warning);
       if (Object.keys(options.properties ?? {}).length > 0) {
-        const { propertyWarnings } = await import("./property-warnings.js");
+        const { propertyWarnings } = await import("./property-warnings.ts");
         for (const text of propertyWarnings(running.plan, resolved.properties)) warn(text);
       }
       await Promise.all(topics.map((topic) => cluster.#started.client.createInSync(topic, true, readyTimeoutMs)));
@@ -161,7 +161,7 @@ export class Holdfast implements AsyncDisposable {
    * that were lost, duplicated, reordered or stuck. Resolves even if there are findings.
    */
   static async chaos(options: ChaosOptions): Promise<ChaosReport> {
-    const { chaos } = await import("../chaos/run.js");
+    const { chaos } = await import("../chaos/run.ts");
     return withHoldfastErrors(() => chaos(options));
   }
 
@@ -386,7 +386,7 @@ export class Holdfast implements AsyncDisposable {
     return this.#started.run(async () => {
       checkField("group", group, "The group");
       if (typeof member !== "string") throw invalidValue("The member", member, "a string", "INVALID_ARGUMENT");
-      const { removeMember } = await import("../admin/groups/remove-member.js");
+      const { removeMember } = await import("../admin/groups/remove-member.ts");
       const id = await removeMember(await this.#started.client.retry(async (admin) => admin), group, member);
       this.#started.history.note(`The member ${member} of group ${group} was expired`);
       return id;
@@ -529,7 +529,7 @@ export class Holdfast implements AsyncDisposable {
   }
 
   async #leadership(): Promise<Leadership> {
-    const { Leadership } = await import("./placement/leadership.js");
+    const { Leadership } = await import("./placement/leadership.ts");
     return new Leadership(this.#started);
   }
 }

@@ -1,22 +1,22 @@
-import type { RecordPorts } from "../admin/client/client-runtime.js";
-import { type ClientRequest, partitionsOf } from "../cluster/requests/client-request.js";
-import type { HoldRule, RequestTap } from "../cluster/requests/request-tap.js";
-import type { WaitingRequest } from "../cluster/requests/tapped-connection.js";
-import type { TopicsImage } from "../core/metadata/image.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { batchBytes, batchFlaw } from "../core/protocol/records/batch.js";
-import { RecordCursor } from "../core/protocol/records/cursor.js";
-import type { Request } from "../core/server/front/request.js";
-import { topicTest } from "../core/server/front/topic-faults.js";
-import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
-import { HoldfastError } from "./error.js";
-import { type ApiName, checkErrorName, checkRequestMatch, type ErrorName, listApis } from "./faults.js";
-import { checkOptionNames, invalidValue } from "./options.js";
-import { notePlacement } from "./placement/placement-note.js";
-import { type TopicRecord, topicRecord } from "./records.js";
-import { Deadline } from "./waiting/deadline.js";
-import { faultLines } from "./waiting/explanation.js";
-import { describeHold, type FaultHistory } from "./waiting/fault-history.js";
+import type { RecordPorts } from "../admin/client/client-runtime.ts";
+import { type ClientRequest, partitionsOf } from "../cluster/requests/client-request.ts";
+import type { HoldRule, RequestTap } from "../cluster/requests/request-tap.ts";
+import type { WaitingRequest } from "../cluster/requests/tapped-connection.ts";
+import type { TopicsImage } from "../core/metadata/image.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { batchBytes, batchFlaw } from "../core/protocol/records/batch.ts";
+import { RecordCursor } from "../core/protocol/records/cursor.ts";
+import type { Request } from "../core/server/front/request.ts";
+import { topicTest } from "../core/server/front/topic-faults.ts";
+import { WAIT_TIMEOUT_MS } from "./default-timeout.ts";
+import { HoldfastError } from "./error.ts";
+import { type ApiName, checkErrorName, checkRequestMatch, type ErrorName, listApis } from "./faults.ts";
+import { checkOptionNames, invalidValue } from "./options.ts";
+import { notePlacement } from "./placement/placement-note.ts";
+import { type TopicRecord, topicRecord } from "./records.ts";
+import { Deadline } from "./waiting/deadline.ts";
+import { faultLines } from "./waiting/explanation.ts";
+import { describeHold, type FaultHistory } from "./waiting/fault-history.ts";
 
 /** Selects the requests to hold. Requests of other brokers and of the embedded API itself are never held. */
 export interface HoldSpec {

@@ -1,2 +1,2 @@
 /** Global teardown: `globalTeardown: "holdfast/jest/teardown"`. */
-export { globalTeardown as default } from "./jest.js";
+export { globalTeardown as default } from "./jest.ts";

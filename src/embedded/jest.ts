@@ -2,10 +2,10 @@
  * Global setup and fixtures for Jest. This module does not import Jest.
  * @packageDocumentation
  */
-import { Holdfast } from "./holdfast.js";
-import type { Namespace } from "./namespace.js";
-import type { ClusterOptions } from "./options.js";
-import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
+import { Holdfast } from "./holdfast.ts";
+import type { Namespace } from "./namespace.ts";
+import type { ClusterOptions } from "./options.ts";
+import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.ts";
 
 /**
  * Key of the global property through which the global setup passes its stop function to the global
@@ -86,5 +86,5 @@ function globalHooks(): JestHooks {
   return globalThis as unknown as JestHooks;
 }
 
-export { sharedClientSettings } from "./shared-login.js";
-export { sharedBootstrapServers } from "./test-setup.js";
+export { sharedClientSettings } from "./shared-login.ts";
+export { sharedBootstrapServers } from "./test-setup.ts";

@@ -1,11 +1,11 @@
-import type { ClusterPlan } from "../cluster/plan.js";
-import { CertificateAuthority } from "../cluster/security/certificates.js";
-import { type ClientSettings, type ClusterSecurity, clientSettings } from "../cluster/security/cluster-security.js";
-import { TOKEN_PROBLEMS, type TokenProblem } from "../cluster/security/oauth-clients.js";
-import type { TokenIssuer } from "../cluster/security/token-issuer.js";
-import { HoldfastError } from "./error.js";
-import { type ExpiredEndpoint, openExpiredEndpoint } from "./expired-endpoint.js";
-import { invalidValue, isPlainObject } from "./options.js";
+import type { ClusterPlan } from "../cluster/plan.ts";
+import { CertificateAuthority } from "../cluster/security/certificates.ts";
+import { type ClientSettings, type ClusterSecurity, clientSettings } from "../cluster/security/cluster-security.ts";
+import { TOKEN_PROBLEMS, type TokenProblem } from "../cluster/security/oauth-clients.ts";
+import type { TokenIssuer } from "../cluster/security/token-issuer.ts";
+import { HoldfastError } from "./error.ts";
+import { type ExpiredEndpoint, openExpiredEndpoint } from "./expired-endpoint.ts";
+import { invalidValue, isPlainObject } from "./options.ts";
 
 /**
  * A reason why a client cannot connect:

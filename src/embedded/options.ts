@@ -1,14 +1,14 @@
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topics/topic-spec.js";
-import { MAX_LOCAL_BROKERS } from "../cluster/local-cluster-options.js";
-import { isPlacementChoice, PLACEMENT_CHOICES, type PlacementChoice } from "../cluster/placement.js";
-import type { ClusterPlan } from "../cluster/plan.js";
-import type { ReplacedBroker } from "../cluster/replacement.js";
-import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
-import { Failure, messageOf } from "../runtime/failure.js";
-import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.js";
-import type { SecureOptions } from "./secure-options.js";
-import { readSnapshot, type Snapshot, unwrapSnapshot } from "./snapshot.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topics/topic-spec.ts";
+import { MAX_LOCAL_BROKERS } from "../cluster/local-cluster-options.ts";
+import { isPlacementChoice, PLACEMENT_CHOICES, type PlacementChoice } from "../cluster/placement.ts";
+import type { ClusterPlan } from "../cluster/plan.ts";
+import type { ReplacedBroker } from "../cluster/replacement.ts";
+import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.ts";
+import { Failure, messageOf } from "../runtime/failure.ts";
+import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.ts";
+import type { SecureOptions } from "./secure-options.ts";
+import { readSnapshot, type Snapshot, unwrapSnapshot } from "./snapshot.ts";
 
 /**
  * A topic to create. By default, it has one partition and one replica per broker, up to a maximum

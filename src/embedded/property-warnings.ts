@@ -1,6 +1,6 @@
-import { brokerProperties, type ClusterPlan } from "../cluster/plan.js";
-import { nodeConfigFrom } from "../core/config/node-config-from.js";
-import { PROCESS_FILES } from "../runtime/process/config-files.js";
+import { brokerProperties, type ClusterPlan } from "../cluster/plan.ts";
+import { nodeConfigFrom } from "../core/config/node-config-from.ts";
+import { PROCESS_FILES } from "../runtime/process/config-files.ts";
 
 /** Returns the warnings that a broker logs about the `given` properties, because tests never show its log. */
 export function propertyWarnings(plan: ClusterPlan, given: Readonly<Record<string, string>>): string[] {

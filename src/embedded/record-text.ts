@@ -2,8 +2,8 @@
 
 import { isUtf8 } from "node:buffer";
 import { type InspectContext, inspect } from "node:util";
-import { escapeControls } from "../core/base/control-characters.js";
-import { shortened } from "./error.js";
+import { escapeControls } from "../core/base/control-characters.ts";
+import { shortened } from "./error.ts";
 
 /** The data of a `TopicRecord`. */
 interface RecordData {

@@ -1,17 +1,17 @@
 // The conditions "record" and "records" of `waitFor`.
 
-import type { Admin } from "../admin/admin.js";
-import { recordPorts } from "../admin/client/record-ports.js";
-import { pause } from "../admin/readiness.js";
-import { RecordReader } from "../admin/records/record-reader.js";
-import { RecordDecoder } from "../admin/registry/record-decoder.js";
-import { counted } from "../core/base/text.js";
-import { Failure } from "../runtime/failure.js";
-import { afterAwakeMs } from "../runtime/time/awake-time.js";
-import type { ClusterAccess } from "./lifecycle/cluster-access.js";
-import { recordLine } from "./record-text.js";
-import { type RecordMatch, type RecordsMatch, type TopicRecord, topicRecord } from "./records.js";
-import { type Condition, type Deadline, LAST_LOOK_MS } from "./waiting/deadline.js";
+import type { Admin } from "../admin/admin.ts";
+import { recordPorts } from "../admin/client/record-ports.ts";
+import { pause } from "../admin/readiness.ts";
+import { RecordReader } from "../admin/records/record-reader.ts";
+import { RecordDecoder } from "../admin/registry/record-decoder.ts";
+import { counted } from "../core/base/text.ts";
+import { Failure } from "../runtime/failure.ts";
+import { afterAwakeMs } from "../runtime/time/awake-time.ts";
+import type { ClusterAccess } from "./lifecycle/cluster-access.ts";
+import { recordLine } from "./record-text.ts";
+import { type RecordMatch, type RecordsMatch, type TopicRecord, topicRecord } from "./records.ts";
+import { type Condition, type Deadline, LAST_LOOK_MS } from "./waiting/deadline.ts";
 
 const POLL_MS = 25;
 /** Number of matching records, and of other records, that a timeout's message shows. */

@@ -1,21 +1,21 @@
 import { inspect } from "node:util";
-import type { Admin } from "../admin/admin.js";
-import { recordPorts } from "../admin/client/record-ports.js";
-import { committedEnds } from "../admin/records/committed-ends.js";
-import type { Isolation } from "../admin/records/isolation.js";
-import { ProducerTransaction } from "../admin/records/producer-transaction.js";
-import { type ReadRecord, RecordReader } from "../admin/records/record-reader.js";
-import { RecordSender } from "../admin/records/record-sender.js";
-import { RecordDecoder } from "../admin/registry/record-decoder.js";
-import type { RecordEncoder } from "../admin/registry/record-encoder.js";
-import type { RegistryAccess } from "../admin/registry/registry-access.js";
-import { describeTopics } from "../admin/topics/topics.js";
-import { partitionForKey } from "../core/base/partitioner.js";
-import { nameOf } from "../core/base/topic-partition.js";
-import type { RecordInput } from "../core/protocol/records/builder.js";
-import { HoldfastError, withHoldfastErrors } from "./error.js";
-import { invalidValue, isPlainObject } from "./options.js";
-import { DECODED, READABLE } from "./record-text.js";
+import type { Admin } from "../admin/admin.ts";
+import { recordPorts } from "../admin/client/record-ports.ts";
+import { committedEnds } from "../admin/records/committed-ends.ts";
+import type { Isolation } from "../admin/records/isolation.ts";
+import { ProducerTransaction } from "../admin/records/producer-transaction.ts";
+import { type ReadRecord, RecordReader } from "../admin/records/record-reader.ts";
+import { RecordSender } from "../admin/records/record-sender.ts";
+import { RecordDecoder } from "../admin/registry/record-decoder.ts";
+import type { RecordEncoder } from "../admin/registry/record-encoder.ts";
+import type { RegistryAccess } from "../admin/registry/registry-access.ts";
+import { describeTopics } from "../admin/topics/topics.ts";
+import { partitionForKey } from "../core/base/partitioner.ts";
+import { nameOf } from "../core/base/topic-partition.ts";
+import type { RecordInput } from "../core/protocol/records/builder.ts";
+import { HoldfastError, withHoldfastErrors } from "./error.ts";
+import { invalidValue, isPlainObject } from "./options.ts";
+import { DECODED, READABLE } from "./record-text.ts";
 
 /** One header of a record. Several headers may have the same key. */
 export interface RecordHeader {
@@ -202,7 +202,7 @@ async function encoderFor(registry: RegistryAccess | undefined, schemas: Produce
       throw invalidValue(`\`${name}\``, value, "the name of a subject", "INVALID_ARGUMENT");
   if (registry === undefined)
     throw new HoldfastError("UNSUPPORTED", "`schema` and `keySchema` require a cluster with a `registryUrl`.");
-  return (await import("../admin/registry/record-encoder.js")).recordEncoder(registry, schemas);
+  return (await import("../admin/registry/record-encoder.ts")).recordEncoder(registry, schemas);
 }
 
 /** Rejects what `JSON.stringify` would turn into another value, which the schema might then accept. */

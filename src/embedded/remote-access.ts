@@ -1,15 +1,15 @@
-import { DeniedFailure, onTopic } from "../admin/access/rights.js";
-import { Admin } from "../admin/admin.js";
-import type { ClientRuntime } from "../admin/client/client-runtime.js";
-import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
-import { ownRegistry } from "../admin/registry/own-registry.js";
-import { closableRuntime } from "../cluster/awake-runtime.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { NoResponseFailure } from "../runtime/failure.js";
-import { servedMs } from "../runtime/time/served-time.js";
-import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
-import { HoldfastError } from "./error.js";
-import type { ClusterAccess, WaitViews } from "./lifecycle/cluster-access.js";
+import { DeniedFailure, onTopic } from "../admin/access/rights.ts";
+import { Admin } from "../admin/admin.ts";
+import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import { isInSync, waitOnEveryBroker } from "../admin/every-broker.ts";
+import { ownRegistry } from "../admin/registry/own-registry.ts";
+import { closableRuntime } from "../cluster/awake-runtime.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { NoResponseFailure } from "../runtime/failure.ts";
+import { servedMs } from "../runtime/time/served-time.ts";
+import { WAIT_TIMEOUT_MS } from "./default-timeout.ts";
+import { HoldfastError } from "./error.ts";
+import type { ClusterAccess, WaitViews } from "./lifecycle/cluster-access.ts";
 
 /** The way to a cluster that another program runs. */
 export class RemoteAccess implements ClusterAccess {

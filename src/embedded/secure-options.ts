@@ -1,8 +1,8 @@
-import { OPERATIONS } from "../admin/access/acl-operations.js";
-import type { Acl } from "../admin/access/acls.js";
-import { BROKER_USER, CLIENT_USER } from "../cluster/security/cluster-security.js";
-import { HoldfastError, type HoldfastErrorCode } from "./error.js";
-import { invalidValue, isPlainObject } from "./options.js";
+import { OPERATIONS } from "../admin/access/acl-operations.ts";
+import type { Acl } from "../admin/access/acls.ts";
+import { BROKER_USER, CLIENT_USER } from "../cluster/security/cluster-security.ts";
+import { HoldfastError, type HoldfastErrorCode } from "./error.ts";
+import { invalidValue, isPlainObject } from "./options.ts";
 
 /**
  * Users and permissions of a secured cluster. The user "admin" always exists and has all

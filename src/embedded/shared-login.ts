@@ -2,12 +2,12 @@ import { readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CLIENT_MECHANISM, type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
-import { decodeProperties } from "../core/config/file-text.js";
-import { formatProperties, parseProperties } from "../core/config/properties.js";
-import { parseJaas } from "../core/config/security/jaas.js";
-import { messageOf } from "../runtime/failure.js";
-import { HoldfastError } from "./error.js";
+import { CLIENT_MECHANISM, type ClientSettings, clientSettings } from "../cluster/security/cluster-security.ts";
+import { decodeProperties } from "../core/config/file-text.ts";
+import { formatProperties, parseProperties } from "../core/config/properties.ts";
+import { parseJaas } from "../core/config/security/jaas.ts";
+import { messageOf } from "../runtime/failure.ts";
+import { HoldfastError } from "./error.ts";
 
 /**
  * Environment variable that contains the addresses of the shared cluster, for test files in other

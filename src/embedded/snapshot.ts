@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
-import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
-import { formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
+import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.ts";
+import { formatValue, HoldfastError, withHoldfastErrors } from "./error.ts";
 
 /**
  * The state of a cluster at one point in time: its topics, records, offsets and clock. A snapshot
@@ -26,7 +26,7 @@ export function wrapSnapshot(state: ClusterSnapshot, users: ReadonlyMap<string, 
       throw new HoldfastError("INVALID_ARGUMENT", `Invalid snapshot file: ${formatValue(file)}. It must be a path.`);
     }
     await withHoldfastErrors(async () => {
-      const { writeSnapshotFile } = await import("../cluster/snapshots/snapshot-file.js");
+      const { writeSnapshotFile } = await import("../cluster/snapshots/snapshot-file.ts");
       await writeSnapshotFile(state, resolve(file));
     }, "INVALID_ARGUMENT");
   };
@@ -48,6 +48,6 @@ export function usersOf(state: ClusterSnapshot | null): ReadonlyMap<string, stri
 
 /** Reads a snapshot from a file. Throws a `HoldfastError` if the file cannot be used. */
 export async function readSnapshot(file: string): Promise<Snapshot> {
-  const { readSnapshotFile } = await import("../cluster/snapshots/snapshot-file.js");
+  const { readSnapshotFile } = await import("../cluster/snapshots/snapshot-file.ts");
   return wrapSnapshot(await readSnapshotFile(resolve(file)));
 }

@@ -1,9 +1,9 @@
-import { REGISTRY_VARIABLE } from "../admin/registry/own-registry.js";
-import { HoldfastError } from "./error.js";
-import { Holdfast } from "./holdfast.js";
-import type { Namespace } from "./namespace.js";
-import { type ClusterOptions, checkOptionNames, isPlainObject } from "./options.js";
-import { BROKERS_VARIABLE, type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.js";
+import { REGISTRY_VARIABLE } from "../admin/registry/own-registry.ts";
+import { HoldfastError } from "./error.ts";
+import { Holdfast } from "./holdfast.ts";
+import type { Namespace } from "./namespace.ts";
+import { type ClusterOptions, checkOptionNames, isPlainObject } from "./options.ts";
+import { BROKERS_VARIABLE, type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.ts";
 
 /** Options of a namespace on the shared cluster. */
 export interface NamespaceOptions {

@@ -1,7 +1,7 @@
-import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
-import type { LocalCluster } from "../cluster/local-cluster.js";
-import { HoldfastError } from "./error.js";
-import { invalidValue, isPlainObject } from "./options.js";
+import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.ts";
+import type { LocalCluster } from "../cluster/local-cluster.ts";
+import { HoldfastError } from "./error.ts";
+import { invalidValue, isPlainObject } from "./options.ts";
 
 /** Amount of time that `Holdfast.advance` skips. The duration fields are added together. */
 export interface AdvanceSpec {

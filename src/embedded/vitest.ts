@@ -2,10 +2,10 @@
  * Global setup and fixtures for Vitest. This module does not import Vitest.
  * @packageDocumentation
  */
-import { Holdfast } from "./holdfast.js";
-import type { Namespace } from "./namespace.js";
-import type { ClusterOptions } from "./options.js";
-import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
+import { Holdfast } from "./holdfast.ts";
+import type { Namespace } from "./namespace.ts";
+import type { ClusterOptions } from "./options.ts";
+import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.ts";
 
 /**
  * Returns a global setup function that uses `options`. Use it as the default export of a file:
@@ -59,5 +59,5 @@ export function namespace(options?: string | NamespaceOptions): Fixture<Namespac
   };
 }
 
-export { sharedClientSettings } from "./shared-login.js";
-export { sharedBootstrapServers } from "./test-setup.js";
+export { sharedClientSettings } from "./shared-login.ts";
+export { sharedBootstrapServers } from "./test-setup.ts";

@@ -1,17 +1,17 @@
-import { DeniedFailure, onGroup } from "../admin/access/rights.js";
-import { fetchMembers } from "../admin/groups/group-description.js";
-import { findCoordinator } from "../admin/groups/groups.js";
-import { LATEST, listOffsets } from "../admin/records/partition-offsets.js";
-import { counted } from "../core/base/text.js";
-import { ErrorCode } from "../core/protocol/errors.js";
-import { Failure } from "../runtime/failure.js";
-import { clearTimeout, performance, setTimeout } from "../runtime/time/real-time.js";
-import { formatValue, HoldfastError } from "./error.js";
-import type { GroupEvent, HighWatermarkEvent, HoldfastEvent, IsrEvent, LeaderEvent } from "./events.js";
-import type { ClusterAccess } from "./lifecycle/cluster-access.js";
-import { invalidValue, isPlainObject } from "./options.js";
-import type { CaughtUpGroup, CaughtUpMatch, RecordMatch, RecordsMatch, TopicRecord } from "./records.js";
-import type { Condition, Deadline } from "./waiting/deadline.js";
+import { DeniedFailure, onGroup } from "../admin/access/rights.ts";
+import { fetchMembers } from "../admin/groups/group-description.ts";
+import { findCoordinator } from "../admin/groups/groups.ts";
+import { LATEST, listOffsets } from "../admin/records/partition-offsets.ts";
+import { counted } from "../core/base/text.ts";
+import { ErrorCode } from "../core/protocol/errors.ts";
+import { Failure } from "../runtime/failure.ts";
+import { clearTimeout, performance, setTimeout } from "../runtime/time/real-time.ts";
+import { formatValue, HoldfastError } from "./error.ts";
+import type { GroupEvent, HighWatermarkEvent, HoldfastEvent, IsrEvent, LeaderEvent } from "./events.ts";
+import type { ClusterAccess } from "./lifecycle/cluster-access.ts";
+import { invalidValue, isPlainObject } from "./options.ts";
+import type { CaughtUpGroup, CaughtUpMatch, RecordMatch, RecordsMatch, TopicRecord } from "./records.ts";
+import type { Condition, Deadline } from "./waiting/deadline.ts";
 
 /**
  * Condition "isr": the ISR of the partition (default: 0) consists of exactly the brokers in `isr`,

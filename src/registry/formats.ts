@@ -1,20 +1,20 @@
-import type { Patterns } from "../core/ports/index.js";
-import { AvroComparison } from "../schemas/avro/avro-compatibility.js";
-import { type AvroFile, parseAvro } from "../schemas/avro/avro-parser.js";
-import { printAvro } from "../schemas/avro/avro-printer.js";
-import type { Conflict } from "../schemas/comparison.js";
-import { javaDecimal } from "../schemas/java-decimal.js";
-import { JsonComparison } from "../schemas/json/json-compatibility.js";
-import { type JsonSchemaFile, parseJsonSchema } from "../schemas/json/json-shapes.js";
-import { printJson, withSortedKeys } from "../schemas/json-tree.js";
-import { SchemaError } from "../schemas/limits.js";
-import { toDescriptor } from "../schemas/protobuf/descriptor-writer.js";
-import { protoConflicts } from "../schemas/protobuf/proto-compatibility.js";
-import { protoMatcher, type Search } from "../schemas/protobuf/proto-lookup.js";
-import { normalizeProto } from "../schemas/protobuf/proto-normalizer.js";
-import { printProto } from "../schemas/protobuf/proto-printer.js";
-import { ProtoSchema } from "../schemas/protobuf/proto-schema.js";
-import type { Reference } from "../schemas/typed-value.js";
+import type { Patterns } from "../core/ports/index.ts";
+import { AvroComparison } from "../schemas/avro/avro-compatibility.ts";
+import { type AvroFile, parseAvro } from "../schemas/avro/avro-parser.ts";
+import { printAvro } from "../schemas/avro/avro-printer.ts";
+import type { Conflict } from "../schemas/comparison.ts";
+import { javaDecimal } from "../schemas/java-decimal.ts";
+import { JsonComparison } from "../schemas/json/json-compatibility.ts";
+import { type JsonSchemaFile, parseJsonSchema } from "../schemas/json/json-shapes.ts";
+import { printJson, withSortedKeys } from "../schemas/json-tree.ts";
+import { SchemaError } from "../schemas/limits.ts";
+import { toDescriptor } from "../schemas/protobuf/descriptor-writer.ts";
+import { protoConflicts } from "../schemas/protobuf/proto-compatibility.ts";
+import { protoMatcher, type Search } from "../schemas/protobuf/proto-lookup.ts";
+import { normalizeProto } from "../schemas/protobuf/proto-normalizer.ts";
+import { printProto } from "../schemas/protobuf/proto-printer.ts";
+import { ProtoSchema } from "../schemas/protobuf/proto-schema.ts";
+import type { Reference } from "../schemas/typed-value.ts";
 
 /** What the registry needs of a type of schema. All methods may throw a `SchemaError`. */
 export interface Format<Parsed = unknown> {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import type { SchemaReference } from "./schema-content.js";
-import type { StoredVersion } from "./state.js";
-import { contextOf, withoutContext } from "./subject-names.js";
+import type { SchemaReference } from "./schema-content.ts";
+import type { StoredVersion } from "./state.ts";
+import { contextOf, withoutContext } from "./subject-names.ts";
 
 /**
  * Subject under which a remembered schema references others, with their ids as versions. After a

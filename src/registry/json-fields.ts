@@ -1,5 +1,5 @@
-import { abbreviatedJson, isObject } from "../schemas/typed-value.js";
-import { Code, RegistryError } from "./errors.js";
+import { abbreviatedJson, isObject } from "../schemas/typed-value.ts";
+import { Code, RegistryError } from "./errors.ts";
 
 /**
  * The fields of a JSON object in a request or record. A field that is null counts as missing, and a

@@ -1,27 +1,27 @@
-import { type Task, wait } from "../core/base/tasks.js";
-import { ListenerValues } from "../core/config/listener-values.js";
-import type { ListenerConfig } from "../core/config/node-config.js";
-import { listenerMechanisms, usesSasl } from "../core/config/security/login-settings.js";
-import { tokenRules } from "../core/config/security/mechanisms/oauth-settings.js";
-import { plainUsers } from "../core/config/security/mechanisms/passwords.js";
-import { PrincipalMapping } from "../core/config/security/principal-mapping.js";
-import { REGISTRY_PROTOCOL } from "../core/config/security/registry-listener.js";
-import { AclOperation, AclResource, CLUSTER_NAME } from "../core/metadata/acls.js";
-import type { TokenRules, TokenValidator, TokenVerdict } from "../core/ports/index.js";
-import { constantTimeEquals } from "../core/protocol/sasl/constant-time.js";
+import { type Task, wait } from "../core/base/tasks.ts";
+import { ListenerValues } from "../core/config/listener-values.ts";
+import type { ListenerConfig } from "../core/config/node-config.ts";
+import { listenerMechanisms, usesSasl } from "../core/config/security/login-settings.ts";
+import { tokenRules } from "../core/config/security/mechanisms/oauth-settings.ts";
+import { plainUsers } from "../core/config/security/mechanisms/passwords.ts";
+import { PrincipalMapping } from "../core/config/security/principal-mapping.ts";
+import { REGISTRY_PROTOCOL } from "../core/config/security/registry-listener.ts";
+import { AclOperation, AclResource, CLUSTER_NAME } from "../core/metadata/acls.ts";
+import type { TokenRules, TokenValidator, TokenVerdict } from "../core/ports/index.ts";
+import { constantTimeEquals } from "../core/protocol/sasl/constant-time.ts";
 import {
   deriveScramKeys,
   findScramMechanism,
   MIN_ITERATIONS,
   type ScramMechanism,
-} from "../core/protocol/sasl/scram-mechanisms.js";
-import type { AuthorizedClient } from "../core/security/authorizer.js";
-import { certificateSubject } from "../core/security/certificate-subject.js";
-import { ANONYMOUS, type KafkaPrincipal, principalText, userPrincipal } from "../core/security/principal.js";
-import type { BrokerScope } from "../core/server/front/scope.js";
-import { ALL_RIGHTS, type Operation, type Rights } from "./api/call.js";
-import { Code, RegistryError } from "./errors.js";
-import { Mutex } from "./scheduling.js";
+} from "../core/protocol/sasl/scram-mechanisms.ts";
+import type { AuthorizedClient } from "../core/security/authorizer.ts";
+import { certificateSubject } from "../core/security/certificate-subject.ts";
+import { ANONYMOUS, type KafkaPrincipal, principalText, userPrincipal } from "../core/security/principal.ts";
+import type { BrokerScope } from "../core/server/front/scope.ts";
+import { ALL_RIGHTS, type Operation, type Rights } from "./api/call.ts";
+import { Code, RegistryError } from "./errors.ts";
+import { Mutex } from "./scheduling.ts";
 
 /** Name of the registry in the audit log. */
 export const AUDITED_API = { name: "SchemaRegistry" };

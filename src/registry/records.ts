@@ -1,8 +1,8 @@
 // The records of the topic `_schemas`, in Confluent's format. The order of a key's fields matters,
 // because compaction compares bytes.
-import type { JsonFields } from "./json-fields.js";
-import { contentOf, type Metadata, readMetadata, type SchemaContent } from "./schema-content.js";
-import { contextName } from "./subject-names.js";
+import type { JsonFields } from "./json-fields.ts";
+import { contentOf, type Metadata, readMetadata, type SchemaContent } from "./schema-content.ts";
+import { contextName } from "./subject-names.ts";
 
 /** Subject of the record that keeps a context's highest id after its schema is deleted. */
 export const HIGHEST_ID_SUBJECT = "__holdfast_highest_id";

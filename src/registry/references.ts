@@ -1,10 +1,10 @@
-import { MAX_REFERENCES, SchemaError } from "../schemas/limits.js";
-import type { Reference } from "../schemas/typed-value.js";
-import { Code, RegistryError } from "./errors.js";
-import { formatOf } from "./formats.js";
-import type { SchemaContent } from "./schema-content.js";
-import type { RegistryState } from "./state.js";
-import { contextOf, qualify } from "./subject-names.js";
+import { MAX_REFERENCES, SchemaError } from "../schemas/limits.ts";
+import type { Reference } from "../schemas/typed-value.ts";
+import { Code, RegistryError } from "./errors.ts";
+import { formatOf } from "./formats.ts";
+import type { SchemaContent } from "./schema-content.ts";
+import type { RegistryState } from "./state.ts";
+import { contextOf, qualify } from "./subject-names.ts";
 
 /** Maximum length of a schema together with all that it references, in characters. */
 const MAX_SCHEMA_LENGTH = 1_000_000;

@@ -1,14 +1,14 @@
-import { sleep, type Task, wait } from "../core/base/tasks.js";
-import { heapPart } from "../core/config/memory/budget.js";
-import type { BrokerScope } from "../core/server/front/scope.js";
-import { SchemaError } from "../schemas/limits.js";
-import { Call, type Rights, type RoutedRequest } from "./api/call.js";
-import { type Route, route, runHandler } from "./api/routes.js";
-import { Code, RegistryError, type RegistryResponse, Unavailable } from "./errors.js";
-import type { IssuedSchemas } from "./issued-schemas.js";
-import { Mutex, Scheduler } from "./scheduling.js";
-import { type Change, SchemaLog } from "./schema-log.js";
-import { recordBytes } from "./state.js";
+import { sleep, type Task, wait } from "../core/base/tasks.ts";
+import { heapPart } from "../core/config/memory/budget.ts";
+import type { BrokerScope } from "../core/server/front/scope.ts";
+import { SchemaError } from "../schemas/limits.ts";
+import { Call, type Rights, type RoutedRequest } from "./api/call.ts";
+import { type Route, route, runHandler } from "./api/routes.ts";
+import { Code, RegistryError, type RegistryResponse, Unavailable } from "./errors.ts";
+import type { IssuedSchemas } from "./issued-schemas.ts";
+import { Mutex, Scheduler } from "./scheduling.ts";
+import { type Change, SchemaLog } from "./schema-log.ts";
+import { recordBytes } from "./state.ts";
 
 /** Time for which a request retries while the topic is unavailable, in ms. */
 const RETRY_LIMIT_MS = 15_000;

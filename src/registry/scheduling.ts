@@ -1,5 +1,5 @@
-import { type Task, TaskRunner, wait } from "../core/base/tasks.js";
-import type { Ports } from "../core/ports/index.js";
+import { type Task, TaskRunner, wait } from "../core/base/tasks.ts";
+import type { Ports } from "../core/ports/index.ts";
 
 /** Time for which tasks may run before the broker gets a turn of the event loop, in ms. */
 const SLICE_MS = 8;

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import { formatGuid } from "../schemas/schema-id.js";
-import type { JsonFields } from "./json-fields.js";
+import { formatGuid } from "../schemas/schema-id.ts";
+import type { JsonFields } from "./json-fields.ts";
 
 export interface SchemaReference {
   readonly name: string;

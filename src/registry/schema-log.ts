@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
-import { sleep, type Task } from "../core/base/tasks.js";
-import type { TopicImage } from "../core/metadata/image.js";
-import type { Ports } from "../core/ports/index.js";
-import { batchPositions, isControl, lastOffset, recordCount } from "../core/protocol/records/batch.js";
-import { buildBatch } from "../core/protocol/records/builder.js";
-import { RecordCursor } from "../core/protocol/records/cursor.js";
-import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.js";
-import type { BrokerScope } from "../core/server/front/scope.js";
-import { Code, RegistryError, Unavailable } from "./errors.js";
-import type { IssuedSchemas } from "./issued-schemas.js";
-import type { StoreRecord } from "./records.js";
-import { Mutex } from "./scheduling.js";
-import { RegistryState } from "./state.js";
-import { EARLIEST, LATEST, TopicClient } from "./topic-client.js";
+import { sleep, type Task } from "../core/base/tasks.ts";
+import type { TopicImage } from "../core/metadata/image.ts";
+import type { Ports } from "../core/ports/index.ts";
+import { batchPositions, isControl, lastOffset, recordCount } from "../core/protocol/records/batch.ts";
+import { buildBatch } from "../core/protocol/records/builder.ts";
+import { RecordCursor } from "../core/protocol/records/cursor.ts";
+import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.ts";
+import type { BrokerScope } from "../core/server/front/scope.ts";
+import { Code, RegistryError, Unavailable } from "./errors.ts";
+import type { IssuedSchemas } from "./issued-schemas.ts";
+import type { StoreRecord } from "./records.ts";
+import { Mutex } from "./scheduling.ts";
+import { RegistryState } from "./state.ts";
+import { EARLIEST, LATEST, TopicClient } from "./topic-client.ts";
 
 const UTF8 = new TextDecoder();
 

@@ -2,21 +2,21 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { TLSSocket } from "node:tls";
-import { javaAddress } from "../core/base/network-address.js";
-import { sleep, type Task, wait } from "../core/base/tasks.js";
-import { heapPart } from "../core/config/memory/budget.js";
-import type { ListenerConfig } from "../core/config/node-config.js";
-import { usesTls } from "../core/config/security/login-settings.js";
-import { OWN_SOFTWARE } from "../core/protocol/messages/18-api-versions.js";
-import type { AuthorizedClient } from "../core/security/authorizer.js";
-import type { BrokerScope } from "../core/server/front/scope.js";
-import { route } from "./api/routes.js";
-import { BatchValidator } from "./batch-validator.js";
-import { Code, RegistryError, Unavailable } from "./errors.js";
-import type { IssuedSchemas } from "./issued-schemas.js";
-import { AUDITED_API, Logins } from "./logins.js";
-import { type Outcome, Registry } from "./registry.js";
-import { topicOf } from "./subject-names.js";
+import { javaAddress } from "../core/base/network-address.ts";
+import { sleep, type Task, wait } from "../core/base/tasks.ts";
+import { heapPart } from "../core/config/memory/budget.ts";
+import type { ListenerConfig } from "../core/config/node-config.ts";
+import { usesTls } from "../core/config/security/login-settings.ts";
+import { OWN_SOFTWARE } from "../core/protocol/messages/18-api-versions.ts";
+import type { AuthorizedClient } from "../core/security/authorizer.ts";
+import type { BrokerScope } from "../core/server/front/scope.ts";
+import { route } from "./api/routes.ts";
+import { BatchValidator } from "./batch-validator.ts";
+import { Code, RegistryError, Unavailable } from "./errors.ts";
+import type { IssuedSchemas } from "./issued-schemas.ts";
+import { AUDITED_API, Logins } from "./logins.ts";
+import { type Outcome, Registry } from "./registry.ts";
+import { topicOf } from "./subject-names.ts";
 
 const MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
 const ACCEPTED_TYPES = /^application\/(json|octet-stream|vnd\.schemaregistry(\.v1)?\+json)\s*(;|$)/i;

@@ -1,7 +1,7 @@
-import { ENTRY_BYTES, type Tally, textSize } from "../core/config/memory/state-kinds.js";
-import { BY_ID_SUBJECT, type IssuedSchemas } from "./issued-schemas.js";
-import { JsonFields } from "./json-fields.js";
-import { MultiMap } from "./multi-map.js";
+import { ENTRY_BYTES, type Tally, textSize } from "../core/config/memory/state-kinds.ts";
+import { BY_ID_SUBJECT, type IssuedSchemas } from "./issued-schemas.ts";
+import { JsonFields } from "./json-fields.ts";
+import { MultiMap } from "./multi-map.ts";
 import {
   type Association,
   type Config,
@@ -10,9 +10,9 @@ import {
   readConfig,
   type StoreRecord,
   type Version,
-} from "./records.js";
-import { guidOf, isSameContent, readContent, type SchemaContent, type SchemaReference } from "./schema-content.js";
-import { contextOf, GLOBAL_CONTEXT, parseContextName, qualify, withoutContext } from "./subject-names.js";
+} from "./records.ts";
+import { guidOf, isSameContent, readContent, type SchemaContent, type SchemaReference } from "./schema-content.ts";
+import { contextOf, GLOBAL_CONTEXT, parseContextName, qualify, withoutContext } from "./subject-names.ts";
 
 export interface StoredVersion extends Version {
   readonly guid: string;

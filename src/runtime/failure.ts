@@ -1,4 +1,4 @@
-import type { ErrorName } from "../core/protocol/errors.js";
+import type { ErrorName } from "../core/protocol/errors.ts";
 
 /** Exit codes of all commands. */
 export const ExitCode = { done: 0, failure: 1, usage: 2, notReady: 3, portTaken: 4 } as const;

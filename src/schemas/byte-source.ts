@@ -1,4 +1,4 @@
-import { DecodingError } from "./shown-value.js";
+import { DecodingError } from "./shown-value.ts";
 
 const VARINT_BYTES = 10;
 

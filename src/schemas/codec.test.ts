@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { SeededRandom } from "../core/base/random.js";
-import { type Codec, createCodec } from "./codec.js";
-import { DecodingError } from "./shown-value.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { type Codec, createCodec } from "./codec.ts";
+import { DecodingError } from "./shown-value.ts";
 
 const SEEDS = Number(process.env.HOLDFAST_SCHEMA_SEEDS ?? 100);
 /** Values that look like those of other types. */

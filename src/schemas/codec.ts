@@ -1,23 +1,23 @@
-import { decodeAvro } from "./avro/avro-decoder.js";
-import { encodeAvro } from "./avro/avro-encoder.js";
-import { logicalValues } from "./avro/avro-logical-values.js";
-import { avroOutline } from "./avro/avro-outline.js";
-import { parseAvro } from "./avro/avro-parser.js";
-import { typeName } from "./avro/avro-types.js";
-import { parseNodes, type Subschema } from "./json/json-nodes.js";
-import { jsonOutline } from "./json/json-outline.js";
-import { JsonValidator } from "./json/json-validator.js";
-import { quoteLongNumbers } from "./json-text.js";
-import { type Json, parseJsonTree } from "./json-tree.js";
-import { SchemaError } from "./limits.js";
-import type { Outline } from "./outline.js";
-import { decodeProtobuf } from "./protobuf/proto-decoder.js";
-import { encodeProtobuf } from "./protobuf/proto-encoder.js";
-import { ProtoLayouts } from "./protobuf/proto-layouts.js";
-import { protoOutline } from "./protobuf/proto-outline.js";
-import { ProtoSchema } from "./protobuf/proto-schema.js";
-import { type DecodedValue, DecodingError, type ShownValue, toShownText } from "./shown-value.js";
-import { EncodingError, type Reference } from "./typed-value.js";
+import { decodeAvro } from "./avro/avro-decoder.ts";
+import { encodeAvro } from "./avro/avro-encoder.ts";
+import { logicalValues } from "./avro/avro-logical-values.ts";
+import { avroOutline } from "./avro/avro-outline.ts";
+import { parseAvro } from "./avro/avro-parser.ts";
+import { typeName } from "./avro/avro-types.ts";
+import { parseNodes, type Subschema } from "./json/json-nodes.ts";
+import { jsonOutline } from "./json/json-outline.ts";
+import { JsonValidator } from "./json/json-validator.ts";
+import { quoteLongNumbers } from "./json-text.ts";
+import { type Json, parseJsonTree } from "./json-tree.ts";
+import { SchemaError } from "./limits.ts";
+import type { Outline } from "./outline.ts";
+import { decodeProtobuf } from "./protobuf/proto-decoder.ts";
+import { encodeProtobuf } from "./protobuf/proto-encoder.ts";
+import { ProtoLayouts } from "./protobuf/proto-layouts.ts";
+import { protoOutline } from "./protobuf/proto-outline.ts";
+import { ProtoSchema } from "./protobuf/proto-schema.ts";
+import { type DecodedValue, DecodingError, type ShownValue, toShownText } from "./shown-value.ts";
+import { EncodingError, type Reference } from "./typed-value.ts";
 
 /** Converts between JSON and the bytes after a schema id. Encoding a decoded value gives the same data. */
 export interface Codec {

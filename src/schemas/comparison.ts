@@ -1,4 +1,4 @@
-import { Budget } from "./limits.js";
+import { Budget } from "./limits.ts";
 
 const MAX_CONFLICTS = 10;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../core/base/random.js";
-import { indentedLines, indentJson, parseMembers, quoteLongNumbers } from "./json-text.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { indentedLines, indentJson, parseMembers, quoteLongNumbers } from "./json-text.ts";
 
 test("indenting a value preserves its digits, key order and escapes", () => {
   const stored =

@@ -1,6 +1,6 @@
 // Parses and prints JSON without losing the digits of numbers or the order of keys.
-import { endOfString } from "./json-text.js";
-import { checkNesting, type PartCount, SchemaError } from "./limits.js";
+import { endOfString } from "./json-text.ts";
+import { checkNesting, type PartCount, SchemaError } from "./limits.ts";
 
 export class JsonNumber {
   readonly text: string;

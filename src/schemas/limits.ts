@@ -1,4 +1,4 @@
-import { DecodingError } from "./shown-value.js";
+import { DecodingError } from "./shown-value.ts";
 
 /** Maximum nesting of a schema's text: JSON's objects and arrays, or Protobuf's blocks. */
 export const MAX_NESTING = 200;

@@ -1,7 +1,7 @@
-import { concatBytes } from "../core/base/bytes.js";
-import { ByteSource } from "./byte-source.js";
-import type { DataWithSchemaId } from "./schema-id.js";
-import { DecodingError } from "./shown-value.js";
+import { concatBytes } from "../core/base/bytes.ts";
+import { ByteSource } from "./byte-source.ts";
+import type { DataWithSchemaId } from "./schema-id.ts";
+import { DecodingError } from "./shown-value.ts";
 
 /**
  * Returns the index of the Protobuf message followed by the message. Throws a `DecodingError` if

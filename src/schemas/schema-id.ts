@@ -1,4 +1,4 @@
-import { concatBytes, writeInt32 } from "../core/base/bytes.js";
+import { concatBytes, writeInt32 } from "../core/base/bytes.ts";
 
 /**
  * Headers in which serializers may store the id of a key's or value's schema. Otherwise, the id

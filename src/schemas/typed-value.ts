@@ -1,4 +1,4 @@
-import { describeJson, type Json, JsonNumber } from "./json-tree.js";
+import { describeJson, type Json, JsonNumber } from "./json-tree.ts";
 
 /**
  * An error in a value that the user entered, or in its schema. If the value is wrong, the message

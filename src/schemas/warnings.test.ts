@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { schemaWarnings } from "./warnings.js";
+import { schemaWarnings } from "./warnings.ts";
 
 function avroWarnings(before: unknown, after: unknown): string {
   const [previous, next] = [before, after].map((type) => ({

@@ -1,9 +1,9 @@
-import { AvroMeanings } from "./avro/avro-meanings.js";
-import { parseAvro } from "./avro/avro-parser.js";
-import { SchemaError } from "./limits.js";
-import { ProtoLayouts } from "./protobuf/proto-layouts.js";
-import { ProtoSchema } from "./protobuf/proto-schema.js";
-import type { Reference } from "./typed-value.js";
+import { AvroMeanings } from "./avro/avro-meanings.ts";
+import { parseAvro } from "./avro/avro-parser.ts";
+import { SchemaError } from "./limits.ts";
+import { ProtoLayouts } from "./protobuf/proto-layouts.ts";
+import { ProtoSchema } from "./protobuf/proto-schema.ts";
+import type { Reference } from "./typed-value.ts";
 
 /** A schema with the texts of all that it references. */
 export interface ResolvedSchema {

@@ -1,6 +1,6 @@
-import { MetPairs } from "./feature-pairs.js";
-import { meetsMinimum, runSeed, type SeedResult } from "./run.js";
-import type { WorldParts } from "./world.js";
+import { MetPairs } from "./feature-pairs.ts";
+import { meetsMinimum, runSeed, type SeedResult } from "./run.ts";
+import type { WorldParts } from "./world.ts";
 
 /** Summarizes the results of all seeds in a batch. */
 export class BatchSummary {

@@ -1,15 +1,15 @@
-import { EventFeed } from "../core/base/events.js";
-import type { SmallSizes } from "../core/ports/index.js";
-import { BrokerProgram } from "./broker-program.js";
-import { ClusterChecker } from "./checkers/cluster-checker.js";
-import { nodePropertiesOf } from "./configs/node-properties.js";
-import { observerFor } from "./observer.js";
-import type { Recorder } from "./recorder.js";
-import type { Scenario } from "./scenario.js";
-import { paceProperties } from "./scenario-compaction.js";
-import { TieredRun } from "./tiers/tiered-run.js";
-import { Workload } from "./workload/workload.js";
-import type { WorldParts } from "./world.js";
+import { EventFeed } from "../core/base/events.ts";
+import type { SmallSizes } from "../core/ports/index.ts";
+import { BrokerProgram } from "./broker-program.ts";
+import { ClusterChecker } from "./checkers/cluster-checker.ts";
+import { nodePropertiesOf } from "./configs/node-properties.ts";
+import { observerFor } from "./observer.ts";
+import type { Recorder } from "./recorder.ts";
+import type { Scenario } from "./scenario.ts";
+import { paceProperties } from "./scenario-compaction.ts";
+import { TieredRun } from "./tiers/tiered-run.ts";
+import { Workload } from "./workload/workload.ts";
+import type { WorldParts } from "./world.ts";
 
 /** Returns the `WorldParts` that run the production broker on simulated ports. */
 export function productionParts(recorder?: Recorder): WorldParts {

@@ -1,13 +1,13 @@
-import { SeededRandom } from "../core/base/random.js";
-import { SkippedTime } from "../core/base/skipped-time.js";
-import { SimDisk } from "./disk/sim-disk.js";
-import { Machine } from "./kernel/machine.js";
-import type { SimProcess } from "./kernel/process.js";
-import { Simulation, WorldEvent } from "./kernel/simulation.js";
-import { LogRing } from "./log-ring.js";
-import { type NetworkBehaviour, SimNetwork } from "./network/sim-network.js";
-import type { DiskPlan } from "./scenario.js";
-import { type Program, SimNode } from "./sim-node.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { SkippedTime } from "../core/base/skipped-time.ts";
+import { SimDisk } from "./disk/sim-disk.ts";
+import { Machine } from "./kernel/machine.ts";
+import type { SimProcess } from "./kernel/process.ts";
+import { Simulation, WorldEvent } from "./kernel/simulation.ts";
+import { LogRing } from "./log-ring.ts";
+import { type NetworkBehaviour, SimNetwork } from "./network/sim-network.ts";
+import type { DiskPlan } from "./scenario.ts";
+import { type Program, SimNode } from "./sim-node.ts";
 
 /** The hardware of a simulated cluster. */
 export interface ClusterPlan {

@@ -1,15 +1,15 @@
-import type { SeededRandom } from "../core/base/random.js";
-import { CLEAN_SHUTDOWN } from "../core/storage/directories/previous-run.js";
-import { INVENTORY_FILE } from "../core/storage/inventory/inventory.js";
-import type { CheckedCluster } from "./checkers/cluster-checker.js";
-import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.js";
-import { DiskDamage } from "./disk/damage.js";
-import type { Directory } from "./disk/directory.js";
-import { mayDamage } from "./promise/fault-model.js";
-import { type Damage, type DamageLimits, damageAtRandom, flipInSegment } from "./random-damage.js";
-import type { Fault } from "./scenario.js";
-import { backupAgeMs } from "./scenario-damage.js";
-import type { SimNode } from "./sim-node.js";
+import type { SeededRandom } from "../core/base/random.ts";
+import { CLEAN_SHUTDOWN } from "../core/storage/directories/previous-run.ts";
+import { INVENTORY_FILE } from "../core/storage/inventory/inventory.ts";
+import type { CheckedCluster } from "./checkers/cluster-checker.ts";
+import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.ts";
+import { DiskDamage } from "./disk/damage.ts";
+import type { Directory } from "./disk/directory.ts";
+import { mayDamage } from "./promise/fault-model.ts";
+import { type Damage, type DamageLimits, damageAtRandom, flipInSegment } from "./random-damage.ts";
+import type { Fault } from "./scenario.ts";
+import { backupAgeMs } from "./scenario-damage.ts";
+import type { SimNode } from "./sim-node.ts";
 
 /** Time between the backups of a cluster that has one voter, in µs. */
 const FIRST_BACKUP_US = 100_000;

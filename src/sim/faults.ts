@@ -1,19 +1,19 @@
-import { SeededRandom } from "../core/base/random.js";
-import { BROKER_PORT, type BrokerProgram, CONTROLLER_PORT, REPLICATION_PORT } from "./broker-program.js";
-import { DamageInjector } from "./damage-faults.js";
-import { planCopy } from "./disk/interrupted-copy.js";
-import { ErrorInjector } from "./injected-errors.js";
-import type { SimProcess } from "./kernel/process.js";
-import { START_WALL_MS } from "./kernel/simulation.js";
-import { MovedAddresses } from "./network/moved-addresses.js";
-import { cutLinks, keepRequests, narrowPaths, raiseFirewall } from "./network/network-faults.js";
-import { mayDie, mayMoveClocks } from "./promise/fault-model.js";
-import { DAMAGING, type Fault } from "./scenario.js";
-import { grayFaultOf } from "./scenario-gray-disks.js";
-import { describeFault } from "./scenario-text.js";
-import type { SimNode } from "./sim-node.js";
-import type { AgingLimits } from "./workload/aging.js";
-import type { World } from "./world.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { BROKER_PORT, type BrokerProgram, CONTROLLER_PORT, REPLICATION_PORT } from "./broker-program.ts";
+import { DamageInjector } from "./damage-faults.ts";
+import { planCopy } from "./disk/interrupted-copy.ts";
+import { ErrorInjector } from "./injected-errors.ts";
+import type { SimProcess } from "./kernel/process.ts";
+import { START_WALL_MS } from "./kernel/simulation.ts";
+import { MovedAddresses } from "./network/moved-addresses.ts";
+import { cutLinks, keepRequests, narrowPaths, raiseFirewall } from "./network/network-faults.ts";
+import { mayDie, mayMoveClocks } from "./promise/fault-model.ts";
+import { DAMAGING, type Fault } from "./scenario.ts";
+import { grayFaultOf } from "./scenario-gray-disks.ts";
+import { describeFault } from "./scenario-text.ts";
+import type { SimNode } from "./sim-node.ts";
+import type { AgingLimits } from "./workload/aging.ts";
+import type { World } from "./world.ts";
 
 // These times arrange faults, or say how soon the healing is complete. Those that reality varies are in `Limits`.
 

@@ -1,4 +1,4 @@
-import type { FaultKind, Scenario } from "./scenario.js";
+import type { FaultKind, Scenario } from "./scenario.ts";
 
 interface Trait {
   /** Returns whether a scenario intends it. Its faults may still be skipped. */

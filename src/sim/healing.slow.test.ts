@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { productionParts } from "./broker.js";
-import { runScenario } from "./run.js";
-import { scenarioFromSeed } from "./swarm.js";
+import { productionParts } from "./broker.ts";
+import { runScenario } from "./run.ts";
+import { scenarioFromSeed } from "./swarm.ts";
 
 test("a node whose shutdown ends after healing is started again, whatever other faults had planned for it", () => {
   const { violation, transcript } = runScenario(scenarioFromSeed(286_649_003), productionParts(), { verbose: true });

@@ -2,18 +2,18 @@
  * The deterministic simulator, which runs the production core from a seed, with faults and
  * checkers.
  */
-export { BatchSummary, REQUIRED_EVENTS, runBatch } from "./batch.js";
-export { productionParts } from "./broker.js";
-export { INVARIANTS } from "./checkers/invariants.js";
-export { Violation } from "./checkers/violation.js";
-export { PLANTED_BUGS, type PlantedBug } from "./planted/index.js";
-export { scenarioFor } from "./planted/plant.js";
-export type { Recorder } from "./recorder.js";
-export { meetsMinimum, runScenario, runSeed, type SeedResult, shrink } from "./run.js";
+export { BatchSummary, REQUIRED_EVENTS, runBatch } from "./batch.ts";
+export { productionParts } from "./broker.ts";
+export { INVARIANTS } from "./checkers/invariants.ts";
+export { Violation } from "./checkers/violation.ts";
+export { PLANTED_BUGS, type PlantedBug } from "./planted/index.ts";
+export { scenarioFor } from "./planted/plant.ts";
+export type { Recorder } from "./recorder.ts";
+export { meetsMinimum, runScenario, runSeed, type SeedResult, shrink } from "./run.ts";
 export type {
   Fault,
   Scenario,
-} from "./scenario.js";
-export { describeFault, describeScenario } from "./scenario-text.js";
-export { scenarioFromSeed } from "./swarm.js";
-export { World, type WorldParts } from "./world.js";
+} from "./scenario.ts";
+export { describeFault, describeScenario } from "./scenario-text.ts";
+export { scenarioFromSeed } from "./swarm.ts";
+export { World, type WorldParts } from "./world.ts";

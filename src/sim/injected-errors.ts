@@ -1,11 +1,11 @@
-import type { SeededRandom } from "../core/base/random.js";
-import type { Ports, Work } from "../core/ports/index.js";
-import { LOCKS_DROPPED } from "./checkers/share-checker.js";
-import { Violation } from "./checkers/violation.js";
-import type { SimProcess } from "./kernel/process.js";
-import type { Fault } from "./scenario.js";
-import type { ScenarioCluster } from "./scenario-cluster.js";
-import type { SimNode } from "./sim-node.js";
+import type { SeededRandom } from "../core/base/random.ts";
+import type { Ports, Work } from "../core/ports/index.ts";
+import { LOCKS_DROPPED } from "./checkers/share-checker.ts";
+import { Violation } from "./checkers/violation.ts";
+import type { SimProcess } from "./kernel/process.ts";
+import type { Fault } from "./scenario.ts";
+import type { ScenarioCluster } from "./scenario-cluster.ts";
+import type { SimNode } from "./sim-node.ts";
 
 /** The calls that can throw. One in `oneOf` does. An error in a change of shared state must stop the node. */
 const PLACES = {

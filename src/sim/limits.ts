@@ -1,5 +1,5 @@
-import type { SeededRandom } from "../core/base/random.js";
-import { PROMPT_TCP, type TcpTimes } from "./network/lateness.js";
+import type { SeededRandom } from "../core/base/random.ts";
+import { PROMPT_TCP, type TcpTimes } from "./network/lateness.ts";
 
 /** Times of the simulated world that reality does not fix. */
 export interface Limits {

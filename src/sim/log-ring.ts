@@ -1,5 +1,5 @@
-import type { LogFields, Logger } from "../core/ports/index.js";
-import type { Simulation } from "./kernel/simulation.js";
+import type { LogFields, Logger } from "../core/ports/index.ts";
+import type { Simulation } from "./kernel/simulation.ts";
 
 export interface LogLine {
   readonly atUs: number;

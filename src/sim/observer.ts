@@ -1,12 +1,12 @@
-import { GROUP_COORDINATOR } from "../core/metadata/coordinator-types.js";
-import type { Observer } from "../core/ports/index.js";
-import { Apis } from "../core/protocol/apis.js";
-import type { RaftRequest } from "../core/raft/raft-request.js";
-import { METADATA_TOPIC } from "../core/storage/files/file-names.js";
-import type { Log } from "../core/storage/log.js";
-import type { ClusterChecker } from "./checkers/cluster-checker.js";
-import { readBatches } from "./checkers/disk-log.js";
-import { POISON_BYTE } from "./network/connection.js";
+import { GROUP_COORDINATOR } from "../core/metadata/coordinator-types.ts";
+import type { Observer } from "../core/ports/index.ts";
+import { Apis } from "../core/protocol/apis.ts";
+import type { RaftRequest } from "../core/raft/raft-request.ts";
+import { METADATA_TOPIC } from "../core/storage/files/file-names.ts";
+import type { Log } from "../core/storage/log.ts";
+import type { ClusterChecker } from "./checkers/cluster-checker.ts";
+import { readBatches } from "./checkers/disk-log.ts";
+import { POISON_BYTE } from "./network/connection.ts";
 
 /** Returns the observer that passes the events of a world's brokers to its current checker. */
 export function observerFor(world: { readonly checker: ClusterChecker }): Required<Observer> {

@@ -1,14 +1,14 @@
-import { crc32c, crc32cUpdate } from "../core/base/crc32c.js";
-import type { SeededRandom } from "../core/base/random.js";
-import { REGEXP_PATTERNS } from "../core/base/regexp-patterns.js";
-import { type Compression, CompressionError, type Digest, type Logger, type Ports } from "../core/ports/index.js";
-import { PlainSecrets } from "../core/security/plain-secrets.js";
-import type { SimDisk } from "./disk/sim-disk.js";
-import type { SimProcess } from "./kernel/process.js";
-import type { Simulation } from "./kernel/simulation.js";
-import { SimClock, SimLoop, SimTimers } from "./kernel/time.js";
-import type { SimNetwork } from "./network/sim-network.js";
-import { PLAIN_WORKER, SimWorker, type WorkerObserver, type WorkerPlan } from "./sim-worker.js";
+import { crc32c, crc32cUpdate } from "../core/base/crc32c.ts";
+import type { SeededRandom } from "../core/base/random.ts";
+import { REGEXP_PATTERNS } from "../core/base/regexp-patterns.ts";
+import { type Compression, CompressionError, type Digest, type Logger, type Ports } from "../core/ports/index.ts";
+import { PlainSecrets } from "../core/security/plain-secrets.ts";
+import type { SimDisk } from "./disk/sim-disk.ts";
+import type { SimProcess } from "./kernel/process.ts";
+import type { Simulation } from "./kernel/simulation.ts";
+import { SimClock, SimLoop, SimTimers } from "./kernel/time.ts";
+import type { SimNetwork } from "./network/sim-network.ts";
+import { PLAIN_WORKER, SimWorker, type WorkerObserver, type WorkerPlan } from "./sim-worker.ts";
 
 /**
  * Creates the simulated ports of a process. If `disk` is null, as it is for clients, any use of the

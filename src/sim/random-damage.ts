@@ -1,9 +1,9 @@
-import type { SeededRandom } from "../core/base/random.js";
-import { JOURNAL_FOLDER } from "../core/storage/journal/journal-format.js";
-import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.js";
-import { DiskDamage } from "./disk/damage.js";
-import type { Directory } from "./disk/directory.js";
-import type { SimDisk } from "./disk/sim-disk.js";
+import type { SeededRandom } from "../core/base/random.ts";
+import { JOURNAL_FOLDER } from "../core/storage/journal/journal-format.ts";
+import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.ts";
+import { DiskDamage } from "./disk/damage.ts";
+import type { Directory } from "./disk/directory.ts";
+import type { SimDisk } from "./disk/sim-disk.ts";
 
 /** Damage that was done to a disk. */
 export interface Damage {

@@ -1,5 +1,5 @@
-import type { BrokerEvent } from "../core/base/events.js";
-import type { SimNode } from "./sim-node.js";
+import type { BrokerEvent } from "../core/base/events.ts";
+import type { SimNode } from "./sim-node.ts";
 
 /**
  * Receives the events that brokers publish during a run, and is notified when brokers start and

@@ -1,13 +1,13 @@
-import type { MetadataImage } from "../core/metadata/image.js";
-import { MetadataFloors } from "../core/metadata/restored-metadata.js";
-import { BOOTSTRAP_FILE, encodeBootstrap } from "../core/server/bootstrap-file.js";
-import { adoptCopy } from "../core/storage/directories/previous-run.js";
-import type { PartitionChecker } from "./checkers/partition-checker.js";
-import { Violation } from "./checkers/violation.js";
-import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.js";
-import type { Directory } from "./disk/directory.js";
-import { SIM_CODECS } from "./ports.js";
-import type { World } from "./world.js";
+import type { MetadataImage } from "../core/metadata/image.ts";
+import { MetadataFloors } from "../core/metadata/restored-metadata.ts";
+import { BOOTSTRAP_FILE, encodeBootstrap } from "../core/server/bootstrap-file.ts";
+import { adoptCopy } from "../core/storage/directories/previous-run.ts";
+import type { PartitionChecker } from "./checkers/partition-checker.ts";
+import { Violation } from "./checkers/violation.ts";
+import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.ts";
+import type { Directory } from "./disk/directory.ts";
+import { SIM_CODECS } from "./ports.ts";
+import type { World } from "./world.ts";
 
 /** Polling interval while waiting for the first metadata after a restore, in µs. */
 const POLL_INTERVAL_US = 20_000;

@@ -1,8 +1,8 @@
-import type { Violation } from "./checkers/violation.js";
-import { formatLine } from "./log-ring.js";
-import type { Scenario } from "./scenario.js";
-import { type ForcedFeatures, scenarioFromSeed } from "./swarm.js";
-import { World, type WorldParts } from "./world.js";
+import type { Violation } from "./checkers/violation.ts";
+import { formatLine } from "./log-ring.ts";
+import type { Scenario } from "./scenario.ts";
+import { type ForcedFeatures, scenarioFromSeed } from "./swarm.ts";
+import { World, type WorldParts } from "./world.ts";
 
 /** Result of a simulated run. */
 export interface SeedResult {

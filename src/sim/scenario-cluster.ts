@@ -1,9 +1,9 @@
-import { SimCluster } from "./cluster.js";
-import { ClientTraffic } from "./judge/client-traffic.js";
-import { Judge } from "./judge/judge.js";
-import { START_WALL_MS } from "./kernel/simulation.js";
-import { type Limits, USUAL_LIMITS } from "./limits.js";
-import { replicationOf, type Scenario } from "./scenario.js";
+import { SimCluster } from "./cluster.ts";
+import { ClientTraffic } from "./judge/client-traffic.ts";
+import { Judge } from "./judge/judge.ts";
+import { START_WALL_MS } from "./kernel/simulation.ts";
+import { type Limits, USUAL_LIMITS } from "./limits.ts";
+import { replicationOf, type Scenario } from "./scenario.ts";
 
 /** The changes that operators have requested, which may take effect at any moment. */
 interface RequestedChanges {

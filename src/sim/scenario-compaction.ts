@@ -1,7 +1,7 @@
-import { SeededRandom } from "../core/base/random.js";
-import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../core/metadata/coordinator-types.js";
-import type { CompactionPlan, Scenario } from "./scenario.js";
-import { LEDGER } from "./workload/ledger.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../core/metadata/coordinator-types.ts";
+import type { CompactionPlan, Scenario } from "./scenario.ts";
+import { LEDGER } from "./workload/ledger.ts";
 
 const INTERNAL_TOPICS = [GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic];
 /** A compaction lag that still protects records when the judge reads them. */

@@ -1,5 +1,5 @@
-import { SeededRandom } from "../core/base/random.js";
-import type { Fault } from "./scenario.js";
+import { SeededRandom } from "../core/base/random.ts";
+import type { Fault } from "./scenario.ts";
 
 /**
  * Generates faults that damage a node's files or restart all nodes. It uses a separate random

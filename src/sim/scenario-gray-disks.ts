@@ -1,8 +1,8 @@
-import { SeededRandom } from "../core/base/random.js";
-import { DISK_OPERATIONS } from "../core/storage/files/forwarding-disk.js";
-import { DATA_DIRECTORIES } from "./data-directories.js";
-import type { GrayFault } from "./disk/sim-disk.js";
-import type { Fault, Scenario } from "./scenario.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { DISK_OPERATIONS } from "../core/storage/files/forwarding-disk.ts";
+import { DATA_DIRECTORIES } from "./data-directories.ts";
+import type { GrayFault } from "./disk/sim-disk.ts";
+import type { Fault, Scenario } from "./scenario.ts";
 
 const EXTRA_US = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, 600_000, 1_500_000];
 

@@ -1,6 +1,6 @@
-import { SeededRandom } from "../core/base/random.js";
-import { JOURNAL_FOLDER } from "../core/storage/journal/journal-format.js";
-import type { Fault, Scenario } from "./scenario.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { JOURNAL_FOLDER } from "../core/storage/journal/journal-format.ts";
+import type { Fault, Scenario } from "./scenario.ts";
 
 /** From a journal that is often full to one whose laps end only by age. */
 const JOURNAL_SIZES = [16_384, 131_072, 131_072, 1 << 20, 1 << 29];

@@ -1,5 +1,5 @@
-import { SeededRandom } from "../core/base/random.js";
-import type { Fault, Scenario } from "./scenario.js";
+import { SeededRandom } from "../core/base/random.ts";
+import type { Fault, Scenario } from "./scenario.ts";
 
 /** Damage that leaves a node with a wrong idea of its configs or of its logs. */
 const MISLEADING_DAMAGE: readonly Fault["damage"][] = [

@@ -1,4 +1,4 @@
-import type { Fault, GroupPlan, MemberFault, MembersPlan, Scenario, TransactionPlan } from "./scenario.js";
+import type { Fault, GroupPlan, MemberFault, MembersPlan, Scenario, TransactionPlan } from "./scenario.ts";
 
 export function describeFault(fault: Fault): string {
   const target = fault.target === "node" ? `node ${fault.node + 1}` : fault.target;

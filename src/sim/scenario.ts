@@ -1,9 +1,9 @@
-import { SeededRandom } from "../core/base/random.js";
-import type { Limits } from "./limits.js";
-import type { NetworkBehaviour } from "./network/sim-network.js";
-import type { ChosenDamage } from "./random-damage.js";
-import { drawDamage } from "./scenario-damage.js";
-import { PLAIN_WORKER, type WorkerPlan } from "./sim-worker.js";
+import { SeededRandom } from "../core/base/random.ts";
+import type { Limits } from "./limits.ts";
+import type { NetworkBehaviour } from "./network/sim-network.ts";
+import type { ChosenDamage } from "./random-damage.ts";
+import { drawDamage } from "./scenario-damage.ts";
+import { PLAIN_WORKER, type WorkerPlan } from "./sim-worker.ts";
 
 /**
  * All parameters that a seed determines before a run starts. `shrink` only removes parts of a

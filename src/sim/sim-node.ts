@@ -1,6 +1,6 @@
-import type { SimDisk } from "./disk/sim-disk.js";
-import type { Machine } from "./kernel/machine.js";
-import type { SimProcess } from "./kernel/process.js";
+import type { SimDisk } from "./disk/sim-disk.ts";
+import type { Machine } from "./kernel/machine.ts";
+import type { SimProcess } from "./kernel/process.ts";
 
 /**
  * The program on a node: the production broker (see `broker.ts`), or a small substitute in the

@@ -1,10 +1,10 @@
-import type { SeededRandom } from "../core/base/random.js";
-import type { Worker, WorkerCompletion, WorkerJob, WorkerResult, WorkerRun } from "../core/ports/index.js";
-import type { JobPorts } from "../core/storage/jobs/job-kind.js";
-import { runJob } from "../core/storage/jobs/run-job.js";
-import { EVENT_WORKER, SimEvent } from "./kernel/event-queue.js";
-import type { SimProcess } from "./kernel/process.js";
-import type { Simulation } from "./kernel/simulation.js";
+import type { SeededRandom } from "../core/base/random.ts";
+import type { Worker, WorkerCompletion, WorkerJob, WorkerResult, WorkerRun } from "../core/ports/index.ts";
+import type { JobPorts } from "../core/storage/jobs/job-kind.ts";
+import { runJob } from "../core/storage/jobs/run-job.ts";
+import { EVENT_WORKER, SimEvent } from "./kernel/event-queue.ts";
+import type { SimProcess } from "./kernel/process.ts";
+import type { Simulation } from "./kernel/simulation.ts";
 
 type SimCodecs = Omit<JobPorts, "allocate">;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EXCLUDED_PAIRS, MetPairs } from "./feature-pairs.js";
-import { scenarioFromSeed } from "./swarm.js";
+import { EXCLUDED_PAIRS, MetPairs } from "./feature-pairs.ts";
+import { scenarioFromSeed } from "./swarm.ts";
 
 test("seeds cover both time skips and cluster restores", () => {
   const kinds = new Set<string>();

@@ -1,9 +1,9 @@
-import { SeededRandom } from "../core/base/random.js";
-import { withDroppedOverrides } from "./configs/overrides.js";
-import { ELECTED_MS } from "./faults.js";
-import { drawLimits } from "./limits.js";
-import { withGrowth } from "./operator/growth-plan.js";
-import { withOperator } from "./operator/plan.js";
+import { SeededRandom } from "../core/base/random.ts";
+import { withDroppedOverrides } from "./configs/overrides.ts";
+import { ELECTED_MS } from "./faults.ts";
+import { drawLimits } from "./limits.ts";
+import { withGrowth } from "./operator/growth-plan.ts";
+import { withOperator } from "./operator/plan.ts";
 import {
   DAMAGING,
   type Fault,
@@ -14,14 +14,14 @@ import {
   withDrawnGroups,
   withMoves,
   withSharedPauses,
-} from "./scenario.js";
-import { forgetsUnevenly, withCompaction } from "./scenario-compaction.js";
-import { withGrayDisks } from "./scenario-gray-disks.js";
-import { withJournalFaults } from "./scenario-journal.js";
-import { withRetention } from "./scenario-retention.js";
-import { withTiers } from "./tiers/tier-plan.js";
-import { withUndo } from "./undo/undo-run.js";
-import { withDirectoryMoves } from "./workload/directory-moves.js";
+} from "./scenario.ts";
+import { forgetsUnevenly, withCompaction } from "./scenario-compaction.ts";
+import { withGrayDisks } from "./scenario-gray-disks.ts";
+import { withJournalFaults } from "./scenario-journal.ts";
+import { withRetention } from "./scenario-retention.ts";
+import { withTiers } from "./tiers/tier-plan.ts";
+import { withUndo } from "./undo/undo-run.ts";
+import { withDirectoryMoves } from "./workload/directory-moves.ts";
 
 /** Features that a seed gets even if it does not draw them. */
 export interface ForcedFeatures {

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readInt32, writeInt32 } from "../core/base/bytes.js";
-import { SeededRandom } from "../core/base/random.js";
-import type { Connection, ConnectionHandler, DiskError, DiskFile, ListenHandler, Ports } from "../core/ports/index.js";
-import type { ClusterChecker } from "./checkers/cluster-checker.js";
-import { createSimPorts } from "./ports.js";
-import { type Scenario, scenarioWithoutMoves } from "./scenario.js";
-import type { Program, SimNode } from "./sim-node.js";
-import type { Workload } from "./workload/workload.js";
-import { World, type WorldParts } from "./world.js";
+import { readInt32, writeInt32 } from "../core/base/bytes.ts";
+import { SeededRandom } from "../core/base/random.ts";
+import type { Connection, ConnectionHandler, DiskError, DiskFile, ListenHandler, Ports } from "../core/ports/index.ts";
+import type { ClusterChecker } from "./checkers/cluster-checker.ts";
+import { createSimPorts } from "./ports.ts";
+import { type Scenario, scenarioWithoutMoves } from "./scenario.ts";
+import type { Program, SimNode } from "./sim-node.ts";
+import type { Workload } from "./workload/workload.ts";
+import { World, type WorldParts } from "./world.ts";
 
 /**
  * A substitute for the broker. It increments a counter in a file 20 times per second, and sends the

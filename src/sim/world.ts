@@ -1,20 +1,20 @@
-import type { ClusterChecker } from "./checkers/cluster-checker.js";
-import type { PartitionChecker } from "./checkers/partition-checker.js";
-import { Violation } from "./checkers/violation.js";
-import { FaultInjector } from "./faults.js";
-import { InjectedError } from "./injected-errors.js";
-import type { SimEvent } from "./kernel/event-queue.js";
-import type { SimProcess } from "./kernel/process.js";
-import type { SimulationObserver } from "./kernel/simulation.js";
-import { USUAL_LIMITS } from "./limits.js";
-import { watchFirstVoter } from "./promise/first-voter.js";
-import type { Recorder } from "./recorder.js";
-import { Restorer } from "./restore.js";
-import type { Scenario } from "./scenario.js";
-import { ScenarioCluster } from "./scenario-cluster.js";
-import { describeScenario } from "./scenario-text.js";
-import type { Program, SimNode } from "./sim-node.js";
-import type { EarlierClients, Workload } from "./workload/workload.js";
+import type { ClusterChecker } from "./checkers/cluster-checker.ts";
+import type { PartitionChecker } from "./checkers/partition-checker.ts";
+import { Violation } from "./checkers/violation.ts";
+import { FaultInjector } from "./faults.ts";
+import { InjectedError } from "./injected-errors.ts";
+import type { SimEvent } from "./kernel/event-queue.ts";
+import type { SimProcess } from "./kernel/process.ts";
+import type { SimulationObserver } from "./kernel/simulation.ts";
+import { USUAL_LIMITS } from "./limits.ts";
+import { watchFirstVoter } from "./promise/first-voter.ts";
+import type { Recorder } from "./recorder.ts";
+import { Restorer } from "./restore.ts";
+import type { Scenario } from "./scenario.ts";
+import { ScenarioCluster } from "./scenario-cluster.ts";
+import { describeScenario } from "./scenario-text.ts";
+import type { Program, SimNode } from "./sim-node.ts";
+import type { EarlierClients, Workload } from "./workload/workload.ts";
 
 /** Longest time by which a run is extended for the clients' backlog, in ms. */
 const MAX_DRAIN_MS = 30_000;

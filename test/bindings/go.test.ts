@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { read } from "../house/source.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
+import { read } from "../house/source.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { blocksOf, UserProject, unlessOnLinux } from "./user-project.ts";
 
 describe("the Go module, in another module", { skip: unlessOnLinux }, () => {
   const [install, runTests] = blocksOf("go", "sh");

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { read } from "../house/source.js";
-import { CACHE } from "../support/tools.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { quarkusPom, springPom } from "./maven-projects.js";
-import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
+import { read } from "../house/source.ts";
+import { CACHE } from "../support/tools.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { quarkusPom, springPom } from "./maven-projects.ts";
+import { blocksOf, UserProject, unlessOnLinux } from "./user-project.ts";
 
 /** The tests install the jars here, instead of in the developer's own repository. */
 const REPOSITORY = join(CACHE, "maven");

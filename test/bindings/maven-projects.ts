@@ -1,5 +1,5 @@
 // The pom.xml files of users' projects.
-import { blocksOf } from "./user-project.js";
+import { blocksOf } from "./user-project.ts";
 
 const HOLDFAST = blocksOf("junit", "xml")[0];
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { npmPackage } from "../support/tools.js";
-import { UserProject, unlessOnLinux } from "./user-project.js";
+import { npmPackage } from "../support/tools.ts";
+import { UserProject, unlessOnLinux } from "./user-project.ts";
 
 const FAILOVER = `const { Holdfast } = await import("holdfast");
 const cluster = await Holdfast.start({ topics: ["orders"] });

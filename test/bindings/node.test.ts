@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 import kafkajs, { type KafkaMessage } from "kafkajs";
-import { Holdfast } from "../../src/index.js";
+import { Holdfast } from "../../src/index.ts";
 
 async function billNextOrder(brokers: string[]): Promise<void> {
   const kafka = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING });

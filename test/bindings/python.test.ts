@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { read } from "../house/source.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { blocksOf, UserProject, unlessOnLinux } from "./user-project.js";
+import { read } from "../house/source.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { blocksOf, UserProject, unlessOnLinux } from "./user-project.ts";
 
 describe("the wheel, in an empty virtual environment without Node", { skip: unlessOnLinux }, () => {
   const [build, install, runTests] = blocksOf("pytest", "sh");

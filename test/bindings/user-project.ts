@@ -6,8 +6,8 @@ import { tmpdir, userInfo } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
-import { read, root } from "../house/source.js";
-import { until } from "../support/cluster.js";
+import { read, root } from "../house/source.ts";
+import { until } from "../support/cluster.ts";
 
 const USER_FOLDER = `holdfast-${userInfo().username}`;
 

@@ -3,13 +3,13 @@ import { after, before, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import kafkajs, { type Kafka, type Message, type ProducerConfig } from "kafkajs";
 import type { Browser, Page } from "playwright-core";
-import { Holdfast } from "../../src/embedded/holdfast.js";
-import { holdfast } from "../support/node-group.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { launch, navigate } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook, type Look } from "./looks.js";
-import { watchPage } from "./pages.js";
+import { Holdfast } from "../../src/embedded/holdfast.ts";
+import { holdfast } from "../support/node-group.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { launch, navigate } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook, type Look } from "./looks.ts";
+import { watchPage } from "./pages.ts";
 
 // Real clients get into trouble. Each has a cluster of its own, so that all incidents develop at the same time.
 

@@ -4,16 +4,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import { serveConsole } from "../../src/console/server/serve.js";
-import type { SavedRun } from "../../src/learn/story/run-file.js";
-import { leaderOf, untilInSync, withAdmin } from "../support/cluster.js";
-import { kafkaTool } from "../support/java.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { axe, lanes, openLab, openTab, predictRead, row, Stage, station } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook } from "./looks.js";
-import { shoot } from "./pages.js";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import { serveConsole } from "../../src/console/server/serve.ts";
+import type { SavedRun } from "../../src/learn/story/run-file.ts";
+import { leaderOf, untilInSync, withAdmin } from "../support/cluster.ts";
+import { kafkaTool } from "../support/java.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { axe, lanes, openLab, openTab, predictRead, row, Stage, station } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook } from "./looks.ts";
+import { shoot } from "./pages.ts";
 
 // Tests the Breakdown page's story against real broker processes. The tests wait for content on the
 // page, never for a fixed time.

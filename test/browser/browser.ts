@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { gzipSync } from "node:zlib";
 import { type Browser, type CDPSession, chromium, type Locator, type Page } from "playwright-core";
-import type { LocalCluster, LocalClusterOptions } from "../../src/cluster/local-cluster.js";
-import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.js";
-import { startCluster } from "../support/cluster.js";
-import { watchPage } from "./pages.js";
+import type { LocalCluster, LocalClusterOptions } from "../../src/cluster/local-cluster.ts";
+import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.ts";
+import { startCluster } from "../support/cluster.ts";
+import { watchPage } from "./pages.ts";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 

@@ -3,21 +3,21 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { reassign } from "../../src/admin/topics/reassignments.js";
-import { fetchTopicGroups } from "../../src/admin/topics/topic-figures.js";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import type { Slice } from "../../src/console/shapes.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { Failure } from "../../src/runtime/failure.js";
-import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { axe, Stage } from "./browser.js";
-import { Clicks } from "./clicks.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks, openTopicTab, runShownCommand } from "./operations.js";
-import { shoot } from "./pages.js";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { reassign } from "../../src/admin/topics/reassignments.ts";
+import { fetchTopicGroups } from "../../src/admin/topics/topic-figures.ts";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import type { Slice } from "../../src/console/shapes.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { Failure } from "../../src/runtime/failure.ts";
+import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { axe, Stage } from "./browser.ts";
+import { Clicks } from "./clicks.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks, openTopicTab, runShownCommand } from "./operations.ts";
+import { shoot } from "./pages.ts";
 
 // Tests the changes that operators make to topics, records and brokers in the console.
 

@@ -1,8 +1,8 @@
 import { after, before, test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook, type Look } from "./looks.js";
+import { Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook, type Look } from "./looks.ts";
 
 const LOOKS: readonly Look[] = [
   { width: 1280, height: 800, colorScheme: "dark" },

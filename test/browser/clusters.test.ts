@@ -3,14 +3,14 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { clustersFromFile } from "../../src/cli/console-clusters.js";
-import { type ConsoleServer, serveConsoleForClusters } from "../../src/console/server/serve.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { Holdfast } from "../../src/index.js";
-import { Stage } from "./browser.js";
-import { Clicks } from "./clicks.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks } from "./operations.js";
+import { clustersFromFile } from "../../src/cli/console-clusters.ts";
+import { type ConsoleServer, serveConsoleForClusters } from "../../src/console/server/serve.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { Holdfast } from "../../src/index.ts";
+import { Stage } from "./browser.ts";
+import { Clicks } from "./clicks.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks } from "./operations.ts";
 
 // Tests a console that shows several clusters, one of which requires a login.
 

@@ -1,12 +1,12 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { makeTopic, untilInSync } from "../support/cluster.js";
-import { holdfast } from "../support/node-group.js";
-import { FIRST_SEGMENT, flipBitIn, succeeded } from "../support/recovery.js";
-import { Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks } from "./operations.js";
+import { makeTopic, untilInSync } from "../support/cluster.ts";
+import { holdfast } from "../support/node-group.ts";
+import { FIRST_SEGMENT, flipBitIn, succeeded } from "../support/recovery.ts";
+import { Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks } from "./operations.ts";
 
 let stage: Stage;
 

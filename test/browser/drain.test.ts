@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { after, before, test } from "node:test";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { withAdmin } from "../support/cluster.js";
-import { holdfast } from "../support/node-group.js";
-import { succeeded } from "../support/recovery.js";
-import { Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks } from "./operations.js";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { withAdmin } from "../support/cluster.ts";
+import { holdfast } from "../support/node-group.ts";
+import { succeeded } from "../support/recovery.ts";
+import { Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks } from "./operations.ts";
 
 let stage: Stage;
 

@@ -5,13 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { until } from "../support/cluster.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { axe, openLab, predictRead, row, Stage, station } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook } from "./looks.js";
-import { shoot } from "./pages.js";
-import { loseRecordByHand, playUncleanElection } from "./scenarios.js";
+import { until } from "../support/cluster.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { axe, openLab, predictRead, row, Stage, station } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook } from "./looks.ts";
+import { shoot } from "./pages.ts";
+import { loseRecordByHand, playUncleanElection } from "./scenarios.ts";
 
 // Tests the experiments that lose data on purpose. The main cluster's data is persistent, so the
 // experiments run only on a scratch cluster.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, type TestContext } from "node:test";
 import { expect as playwrightExpect } from "playwright/test";
-import { HANG_MS, openPages, pageErrors, saveScreenshot } from "./pages.js";
+import { HANG_MS, openPages, pageErrors, saveScreenshot } from "./pages.ts";
 
 /** Assertions that wait until they hold, for as long as Playwright waits for an element. */
 export const expect = playwrightExpect.configure({ timeout: HANG_MS });

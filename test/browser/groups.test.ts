@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { Admin } from "../../src/admin/admin.js";
-import { alterConfigs, describeConfigs } from "../../src/admin/configs.js";
-import { AcknowledgeType } from "../../src/core/shares/acknowledgements.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { makeTopic, until } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { ScriptedShareConsumer } from "../support/scripted-share-consumer.js";
-import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
-import { Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks } from "./operations.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { alterConfigs, describeConfigs } from "../../src/admin/configs.ts";
+import { AcknowledgeType } from "../../src/core/shares/acknowledgements.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { makeTopic, until } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { ScriptedShareConsumer } from "../support/scripted-share-consumer.ts";
+import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.ts";
+import { Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks } from "./operations.ts";
 
 // Tests the pages of share groups and streams groups.
 

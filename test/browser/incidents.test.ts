@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { serveConsole } from "../../src/console/server/serve.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { startCluster, untilInSync, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { holdfast } from "../support/node-group.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { navigate, Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook, type Look } from "./looks.js";
-import { HANG_MS } from "./pages.js";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { serveConsole } from "../../src/console/server/serve.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { startCluster, untilInSync, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { holdfast } from "../support/node-group.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { navigate, Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook, type Look } from "./looks.ts";
+import { HANG_MS } from "./pages.ts";
 
 // Tests what the console shows while a cluster with 300 topics falls apart. Each test continues the one before.
 

@@ -3,15 +3,15 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
-import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
-import { messageOf } from "../../src/runtime/failure.js";
-import { untilInSync } from "../support/cluster.js";
-import { chooseKafkaJvm } from "../support/kafka-jvm.js";
-import { lanes, predictRead, row, Stage, station } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { shoot } from "./pages.js";
-import { loseRecordByHand, playUncleanElection } from "./scenarios.js";
+import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.ts";
+import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.ts";
+import { messageOf } from "../../src/runtime/failure.ts";
+import { untilInSync } from "../support/cluster.ts";
+import { chooseKafkaJvm } from "../support/kafka-jvm.ts";
+import { lanes, predictRead, row, Stage, station } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { shoot } from "./pages.ts";
+import { loseRecordByHand, playUncleanElection } from "./scenarios.ts";
 
 // Tests the console with Apache Kafka brokers, which do not publish events. One console belongs to
 // the supervisor, and another accesses the cluster only through the Kafka protocol.

@@ -3,16 +3,16 @@ import { execFile } from "node:child_process";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
 import type { Page } from "playwright-core";
-import { type Move, movesOf } from "../../src/learn/chapters/chapter.js";
-import { learn } from "../../src/learn/chapters/learn.js";
-import { failingDisk } from "../../src/learn/chapters/repair.js";
-import { SEND } from "../../src/learn/lessons/code-steps.js";
-import { makeTopic } from "../support/cluster.js";
-import { repositoryRoot } from "../support/repository.js";
-import { sample } from "../support/variants.js";
-import { moveResult, Stage, sentencePattern } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook } from "./looks.js";
+import { type Move, movesOf } from "../../src/learn/chapters/chapter.ts";
+import { learn } from "../../src/learn/chapters/learn.ts";
+import { failingDisk } from "../../src/learn/chapters/repair.ts";
+import { SEND } from "../../src/learn/lessons/code-steps.ts";
+import { makeTopic } from "../support/cluster.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { sample } from "../support/variants.ts";
+import { moveResult, Stage, sentencePattern } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook } from "./looks.ts";
 
 // Tests the lessons on a phone-sized screen, using only the keyboard. The tests share one page.
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { sample } from "../support/variants.js";
-import { axe } from "./browser.js";
-import { shoot } from "./pages.js";
+import { sample } from "../support/variants.ts";
+import { axe } from "./browser.ts";
+import { shoot } from "./pages.ts";
 
 // Checks the course's pages at several sizes and in both themes.
 

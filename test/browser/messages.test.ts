@@ -5,20 +5,20 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { alterConfigs } from "../../src/admin/configs.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { addPartitions, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { formatTimestampInput } from "../../src/console/moment.js";
-import { serveConsole } from "../../src/console/server/serve.js";
-import { partitionForKey } from "../../src/core/base/partitioner.js";
-import type { RecordInput } from "../../src/core/protocol/records/builder.js";
-import { makeTopic, withAdmin } from "../support/cluster.js";
-import { holdfast } from "../support/node-group.js";
-import { axe, navigate, Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks } from "./operations.js";
-import { shoot } from "./pages.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { addPartitions, deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { formatTimestampInput } from "../../src/console/moment.ts";
+import { serveConsole } from "../../src/console/server/serve.ts";
+import { partitionForKey } from "../../src/core/base/partitioner.ts";
+import type { RecordInput } from "../../src/core/protocol/records/builder.ts";
+import { makeTopic, withAdmin } from "../support/cluster.ts";
+import { holdfast } from "../support/node-group.ts";
+import { axe, navigate, Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks } from "./operations.ts";
+import { shoot } from "./pages.ts";
 
 // Tests the message list, the search and the panels next to the list.
 

@@ -3,11 +3,11 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Locator, Page } from "playwright-core";
-import { formatShellCommand } from "../../src/console/command-line.js";
-import { repositoryRoot } from "../support/repository.js";
-import { sample } from "../support/variants.js";
-import { axe, navigate, type Stage } from "./browser.js";
-import { shoot } from "./pages.js";
+import { formatShellCommand } from "../../src/console/command-line.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { sample } from "../support/variants.ts";
+import { axe, navigate, type Stage } from "./browser.ts";
+import { shoot } from "./pages.ts";
 
 // Helpers for testing the operator pages.
 

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { repositoryRoot } from "../support/repository.js";
+import { repositoryRoot } from "../support/repository.ts";
 
 /** Limit of each wait. It only has to tell a hang from a busy machine. */
 export const HANG_MS = 120_000;

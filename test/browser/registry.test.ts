@@ -1,12 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { RegistryHttp } from "../../src/admin/registry/registry-http.js";
-import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.js";
-import { makeTopic } from "../support/cluster.js";
-import { Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { shoot } from "./pages.js";
+import { RegistryHttp } from "../../src/admin/registry/registry-http.ts";
+import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.ts";
+import { makeTopic } from "../support/cluster.ts";
+import { Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { shoot } from "./pages.ts";
 
 // Tests the console with the real schema registry at HOLDFAST_TEST_REGISTRY. The tests register
 // subjects with random names, and leave some of them behind. services.long.test.ts uses a mock instead.

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import type { Locator } from "playwright-core";
-import { Admin } from "../../src/admin/admin.js";
-import { commitOffsets, committedOffsets } from "../../src/admin/groups/groups.js";
-import { DeadLetterTopic } from "../support/dead-letters.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook, type Look } from "./looks.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { commitOffsets, committedOffsets } from "../../src/admin/groups/groups.ts";
+import { DeadLetterTopic } from "../support/dead-letters.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook, type Look } from "./looks.ts";
 
 // Tests the two ways to process records again: resending dead letters, and resetting offsets.
 

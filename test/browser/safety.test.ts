@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { request } from "node:http";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { type ConsoleServer, serveConsole, serveConsoleForCluster } from "../../src/console/server/serve.js";
-import { startCluster } from "../support/cluster.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { type ConsoleServer, serveConsole, serveConsoleForCluster } from "../../src/console/server/serve.ts";
+import { startCluster } from "../support/cluster.ts";
 
 // Tests that the console blocks cross-site requests, DNS rebinding and, in read-only mode,
 // commands. The tests send requests without a browser, because a browser would block some of them

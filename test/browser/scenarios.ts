@@ -1,8 +1,8 @@
 import type { Page } from "playwright-core";
-import { type Move, movesUpTo } from "../../src/learn/chapters/chapter.js";
-import { late } from "../../src/learn/chapters/machines.js";
-import { moveResult, row } from "./browser.js";
-import { expect } from "./fixture.js";
+import { type Move, movesUpTo } from "../../src/learn/chapters/chapter.ts";
+import { late } from "../../src/learn/chapters/machines.ts";
+import { moveResult, row } from "./browser.ts";
+import { expect } from "./fixture.ts";
 
 /** Makes the moves of a chapter's main button by pressing only Enter. */
 export async function playWithEnter(page: Page, moves: readonly Move[]): Promise<void> {

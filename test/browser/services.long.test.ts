@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { type Acl, createAcl } from "../../src/admin/access/acls.js";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { MockRegistry, avroRecord as record } from "../../src/admin/registry/mock-registry.test.support.js";
+import { type Acl, createAcl } from "../../src/admin/access/acls.ts";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { MockRegistry, avroRecord as record } from "../../src/admin/registry/mock-registry.test.support.ts";
 import {
   type MockRequest,
   type MockService,
   mockService,
   ok,
   type Reply,
-} from "../../src/console/server/mock-service.test.support.js";
-import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
-import { makeTopic, withAdmin } from "../support/cluster.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { axe, Stage } from "./browser.js";
-import { Clicks } from "./clicks.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { runShownCommand, sweep } from "./operations.js";
-import { shoot } from "./pages.js";
+} from "../../src/console/server/mock-service.test.support.ts";
+import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.ts";
+import { makeTopic, withAdmin } from "../support/cluster.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { axe, Stage } from "./browser.ts";
+import { Clicks } from "./clicks.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { runShownCommand, sweep } from "./operations.ts";
+import { shoot } from "./pages.ts";
 
 // Tests the Access, Schemas and Connect pages. The schema registry and Kafka Connect are mocks that
 // respond like the real services.

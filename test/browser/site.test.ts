@@ -9,19 +9,19 @@ import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
-import { movesUpTo } from "../../src/learn/chapters/chapter.js";
-import { CHAPTERS } from "../../src/learn/chapters/chapters.js";
-import { late } from "../../src/learn/chapters/machines.js";
-import { readLink } from "../../src/learn/tab/link.js";
-import { TabWorld } from "../../src/learn/tab/tab-world.js";
-import { ChapterPlayer, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
-import { withRegistryAccess } from "../support/registry-access.js";
-import { repositoryRoot } from "../support/repository.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { axe, launch } from "./browser.js";
-import { launchFirefox, noFirefox } from "./firefox.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { pageErrors, shoot, watchPage } from "./pages.js";
+import { movesUpTo } from "../../src/learn/chapters/chapter.ts";
+import { CHAPTERS } from "../../src/learn/chapters/chapters.ts";
+import { late } from "../../src/learn/chapters/machines.ts";
+import { readLink } from "../../src/learn/tab/link.ts";
+import { TabWorld } from "../../src/learn/tab/tab-world.ts";
+import { ChapterPlayer, SIMULATED_CHAPTERS } from "../support/chapter-player.ts";
+import { withRegistryAccess } from "../support/registry-access.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { axe, launch } from "./browser.ts";
+import { launchFirefox, noFirefox } from "./firefox.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { pageErrors, shoot, watchPage } from "./pages.ts";
 
 // Tests the site as visitors open it: as static files, in a subfolder of a simple file server.
 

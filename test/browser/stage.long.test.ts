@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import type { Chapter, ChapterStep } from "../../src/learn/chapters/chapter.js";
-import { movesOf } from "../../src/learn/chapters/chapter.js";
-import { findChapter } from "../../src/learn/chapters/chapters.js";
-import { refused } from "../../src/learn/chapters/machines.js";
-import { OPENING_STEPS } from "../../src/learn/chapters/opening.js";
-import { until, untilInSync, withAdmin } from "../support/cluster.js";
-import { sample } from "../support/variants.js";
-import { axe, moveResult, Stage, sentencePattern } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook, type Look, MOVED } from "./looks.js";
-import { shoot } from "./pages.js";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import type { Chapter, ChapterStep } from "../../src/learn/chapters/chapter.ts";
+import { movesOf } from "../../src/learn/chapters/chapter.ts";
+import { findChapter } from "../../src/learn/chapters/chapters.ts";
+import { refused } from "../../src/learn/chapters/machines.ts";
+import { OPENING_STEPS } from "../../src/learn/chapters/opening.ts";
+import { until, untilInSync, withAdmin } from "../support/cluster.ts";
+import { sample } from "../support/variants.ts";
+import { axe, moveResult, Stage, sentencePattern } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook, type Look, MOVED } from "./looks.ts";
+import { shoot } from "./pages.ts";
 
 // Tests the first page's story and chapters as a newcomer plays them. The tests share one window.
 

@@ -3,13 +3,13 @@ import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { serveConsole } from "../../src/console/server/serve.js";
-import { batchBytes, computeCrc } from "../../src/core/protocol/records/batch.js";
-import { until, untilInSync } from "../support/cluster.js";
-import { lanes, row, Stage, station } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { shoot } from "./pages.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { serveConsole } from "../../src/console/server/serve.ts";
+import { batchBytes, computeCrc } from "../../src/core/protocol/records/batch.ts";
+import { until, untilInSync } from "../support/cluster.ts";
+import { lanes, row, Stage, station } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { shoot } from "./pages.ts";
 
 // Tests the Breakdown page's amber and red states that do not occur in its story. The tests trigger
 // each state on a real cluster.

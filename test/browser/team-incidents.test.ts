@@ -2,19 +2,19 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Browser, Locator, Page } from "playwright-core";
-import { createAcls } from "../../src/admin/access/acls.js";
-import { Admin } from "../../src/admin/admin.js";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { type ConsoleServer, serveConsoleForClusters } from "../../src/console/server/serve.js";
-import type { Acl, ClusterLag, Status } from "../../src/console/shapes.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { TeamCluster } from "../support/team-cluster.js";
-import { launch, navigate } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkEachLook, type Look } from "./looks.js";
-import { HANG_MS, watchPage } from "./pages.js";
-import { enterPassword } from "./sign-in/story.js";
+import { createAcls } from "../../src/admin/access/acls.ts";
+import { Admin } from "../../src/admin/admin.ts";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { type ConsoleServer, serveConsoleForClusters } from "../../src/console/server/serve.ts";
+import type { Acl, ClusterLag, Status } from "../../src/console/shapes.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { TeamCluster } from "../support/team-cluster.ts";
+import { launch, navigate } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkEachLook, type Look } from "./looks.ts";
+import { HANG_MS, watchPage } from "./pages.ts";
+import { enterPassword } from "./sign-in/story.ts";
 
 // Tests what an administrator and a restricted user see of nine incidents, in lists too long to be rendered in full.
 

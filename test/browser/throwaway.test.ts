@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import { wiped } from "../../src/learn/chapters/disks.js";
-import { makeTopic, withAdmin } from "../support/cluster.js";
-import { openLab, Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { playWithEnter } from "./scenarios.js";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import { wiped } from "../../src/learn/chapters/disks.ts";
+import { makeTopic, withAdmin } from "../support/cluster.ts";
+import { openLab, Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { playWithEnter } from "./scenarios.ts";
 
 // Tests that the console protects users' topics on a cluster with temporary data.
 

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { Admin } from "../../src/admin/admin.js";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { encodeMetrics } from "../../src/core/server/telemetry/otlp.test.support.js";
-import { writeBatch } from "../../src/sim/workload/records.js";
-import { subscribeToMetrics } from "../support/client-metrics.js";
-import { makeTopic, until, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { navigate, Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks } from "./operations.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { encodeMetrics } from "../../src/core/server/telemetry/otlp.test.support.ts";
+import { writeBatch } from "../../src/sim/workload/records.ts";
+import { subscribeToMetrics } from "../support/client-metrics.ts";
+import { makeTopic, until, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { navigate, Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks } from "./operations.ts";
 
 // Tests how the console shows open and hanging transactions, and where consumers wait for them.
 

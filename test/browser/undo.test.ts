@@ -3,17 +3,17 @@ import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { alterConfigs } from "../../src/admin/configs.js";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { deleteRecords } from "../../src/admin/records/delete-records.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { listUndoable } from "../../src/admin/undo.js";
-import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { allRecords } from "../support/records.js";
-import { Stage } from "./browser.js";
-import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks } from "./operations.js";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { deleteRecords } from "../../src/admin/records/delete-records.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { listUndoable } from "../../src/admin/undo.ts";
+import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { allRecords } from "../support/records.ts";
+import { Stage } from "./browser.ts";
+import { checkPagesAfterEachTest, expect } from "./fixture.ts";
+import { checkLooks } from "./operations.ts";
 
 // Tests the console's Undo page. The first test turns the undo on for the others.
 

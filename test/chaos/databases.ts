@@ -8,9 +8,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
-import { until } from "../support/cluster.js";
-import { freePorts } from "../support/node-group.js";
-import { condaPackage, toolSkipReason } from "../support/tools.js";
+import { until } from "../support/cluster.ts";
+import { freePorts } from "../support/node-group.ts";
+import { condaPackage, toolSkipReason } from "../support/tools.ts";
 
 const run = promisify(execFile);
 /** Debian keeps the server's programs off the PATH. */

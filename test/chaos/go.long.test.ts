@@ -1,5 +1,5 @@
-import { goProgram, toolSkipReason } from "../support/tools.js";
-import { testSamples } from "./samples.js";
+import { goProgram, toolSkipReason } from "../support/tools.ts";
+import { testSamples } from "./samples.ts";
 
 testSamples(
   "Go",

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
-import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
-import { PROGRAMS, testSamples } from "./samples.js";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.ts";
+import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.ts";
+import { PROGRAMS, testSamples } from "./samples.ts";
 
 testSamples(
   "Java",

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { PROGRAMS, testSamples } from "./samples.js";
+import { PROGRAMS, testSamples } from "./samples.ts";
 
 const encodedWith = (file: string) => ({ schema: join(PROGRAMS, file), only: ["send-fails"] }) as const;
 

@@ -5,9 +5,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { CommandLine } from "../support/command-line.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { PROGRAMS } from "./samples.js";
+import { CommandLine } from "../support/command-line.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { PROGRAMS } from "./samples.ts";
 
 const INPUTS = ["--input", "orders", "--input", "refunds"];
 const OUTPUT = ["--output", "invoices"];

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import type { ChaosOptions } from "../../src/chaos/options.js";
-import { pythonPackages, pythonPath } from "../support/tools.js";
-import { SERVICES } from "./samples.js";
+import type { ChaosOptions } from "../../src/chaos/options.ts";
+import { pythonPackages, pythonPath } from "../support/tools.ts";
+import { SERVICES } from "./samples.ts";
 
 /** Returns the command and environment of a sample service in Python. */
 export async function pythonService(file: string, variant: string): Promise<Pick<ChaosOptions, "command" | "env">> {

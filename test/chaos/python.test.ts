@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
-import { PROGRAMS, testSamples } from "./samples.js";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.ts";
+import { PROGRAMS, testSamples } from "./samples.ts";
 
 const HTTP = { output: undefined, outputHttp: true } as const;
 const FILE = { output: undefined, outputFile: "ledger.txt" };

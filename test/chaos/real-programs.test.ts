@@ -3,11 +3,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import type { ChaosOptions } from "../../src/chaos/options.js";
-import { reportText } from "../../src/cli/chaos/report-text.js";
-import { Holdfast } from "../../src/embedded/holdfast.js";
-import { JAVA, mavenClassPath, unlessJava } from "../support/java-programs.js";
-import { PREVIOUS_KAFKA_VERSION } from "../support/previous-kafka.js";
+import type { ChaosOptions } from "../../src/chaos/options.ts";
+import { reportText } from "../../src/cli/chaos/report-text.ts";
+import { Holdfast } from "../../src/embedded/holdfast.ts";
+import { JAVA, mavenClassPath, unlessJava } from "../support/java-programs.ts";
+import { PREVIOUS_KAFKA_VERSION } from "../support/previous-kafka.ts";
 
 // Runs unmodified programs of the Apache Kafka project. Both stay alive after their work has failed.
 // They are those of the previous release, because we have no artifacts of 4.4.0's.

@@ -4,12 +4,12 @@ import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { FRAMEWORK_ADVICE } from "../../src/chaos/verdicts/advice.js";
-import { filesBelow, read, root } from "../house/source.js";
-import { CommandLine } from "../support/command-line.js";
-import { freePorts } from "../support/node-group.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { PROGRAMS } from "./samples.js";
+import { FRAMEWORK_ADVICE } from "../../src/chaos/verdicts/advice.ts";
+import { filesBelow, read, root } from "../house/source.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { freePorts } from "../support/node-group.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { PROGRAMS } from "./samples.ts";
 
 const TOPICS = ["--input", "orders", "--output", "invoices"];
 const SHAPES = [process.execPath, join(PROGRAMS, "shapes.mjs")];

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
-import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
-import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
-import { PROGRAMS, testSamples } from "./samples.js";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.ts";
+import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.ts";
+import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.ts";
+import { PROGRAMS, testSamples } from "./samples.ts";
 
 const READ_COMMITTED = { transactionalInput: true, seedFile: join(PROGRAMS, "read-committed.json") };
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
-import { advises, PROGRAMS, testSamples } from "./samples.js";
+import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.ts";
+import { advises, PROGRAMS, testSamples } from "./samples.ts";
 
 /** The sample has no banner and logs only errors, so nothing reveals its framework. */
 const NAMED = { framework: "spring-kafka" } as const;

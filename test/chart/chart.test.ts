@@ -6,9 +6,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
-import { parseProperties } from "../../src/core/config/properties.js";
-import { readSeedFile } from "../../src/embedded/seed/seed-file.js";
-import { CHART, filesOf, folderWith, helm, type Manifests, outputOf, ROOT, render } from "./helm.js";
+import { parseProperties } from "../../src/core/config/properties.ts";
+import { readSeedFile } from "../../src/embedded/seed/seed-file.ts";
+import { CHART, filesOf, folderWith, helm, type Manifests, outputOf, ROOT, render } from "./helm.ts";
 
 const read = (...parts: string[]): string => readFileSync(join(...parts), "utf8");
 

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
-import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
-import { listen } from "../support/mock-s3.js";
-import { folderWith, type Manifests, ROOT } from "./helm.js";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.ts";
+import { listen } from "../support/mock-s3.ts";
+import { folderWith, type Manifests, ROOT } from "./helm.ts";
 
 const VERBS: Record<string, string> = { GET: "get", POST: "create", PUT: "update", PATCH: "patch", DELETE: "delete" };
 const authority = new CertificateAuthority("Kubernetes");

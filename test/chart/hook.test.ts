@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { type TestContext, test } from "node:test";
-import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
-import { type Manifests, render } from "./helm.js";
-import { entriesOf, installed, runHook, secret } from "./hook-runner.js";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.ts";
+import { type Manifests, render } from "./helm.ts";
+import { entriesOf, installed, runHook, secret } from "./hook-runner.ts";
 
 const TLS = "secrets/a-holdfast-tls";
 const PODS = "*.a-holdfast-headless.default.svc.cluster.local";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { type Acl, AclOperation, AclPattern, AclResource, matchesAcl } from "../../src/core/metadata/acls.js";
-import { authorizerWith } from "../../src/core/security/authorizer.test.support.js";
-import { KafkaClasses } from "./kafka-classes.js";
-import { skipReason } from "./kafka-jars.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { type Acl, AclOperation, AclPattern, AclResource, matchesAcl } from "../../src/core/metadata/acls.ts";
+import { authorizerWith } from "../../src/core/security/authorizer.test.support.ts";
+import { KafkaClasses } from "./kafka-classes.ts";
+import { skipReason } from "./kafka-jars.ts";
 
 const skip = await skipReason({ java: true });
 const ROUNDS = 150;

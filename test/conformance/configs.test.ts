@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
 import {
   brokerDefinitions,
   clientMetricsDefinitions,
@@ -8,9 +8,9 @@ import {
   dynamicOnlyDefinitions,
   groupDefinitions,
   topicDefinitions,
-} from "../../src/core/config/catalogue.js";
-import { ConfigRules } from "../../src/core/config/config-rules.js";
-import type { ConfigDefinition } from "../../src/core/config/definition.js";
+} from "../../src/core/config/catalogue.ts";
+import { ConfigRules } from "../../src/core/config/config-rules.ts";
+import type { ConfigDefinition } from "../../src/core/config/definition.ts";
 import {
   type DescribedConfig,
   describeBroker,
@@ -18,15 +18,15 @@ import {
   describeCluster,
   describeGroup,
   describeTopic,
-} from "../../src/core/config/describe.js";
-import { nodeConfigFrom, nodeConfigOf } from "../../src/core/config/node-config-from.js";
-import { formatProperties, parseProperties } from "../../src/core/config/properties.js";
-import { brokerSynonyms } from "../../src/core/config/synonyms.js";
-import { canonicalText, parseValue } from "../../src/core/config/values.js";
-import { ConfigResource } from "../../src/core/metadata/image.js";
-import { combined, DESCRIBED, GROUPS, NODES, TOPICS } from "./config-cases.js";
-import { KafkaClasses } from "./kafka-classes.js";
-import { skipReason } from "./kafka-jars.js";
+} from "../../src/core/config/describe.ts";
+import { nodeConfigFrom, nodeConfigOf } from "../../src/core/config/node-config-from.ts";
+import { formatProperties, parseProperties } from "../../src/core/config/properties.ts";
+import { brokerSynonyms } from "../../src/core/config/synonyms.ts";
+import { canonicalText, parseValue } from "../../src/core/config/values.ts";
+import { ConfigResource } from "../../src/core/metadata/image.ts";
+import { combined, DESCRIBED, GROUPS, NODES, TOPICS } from "./config-cases.ts";
+import { KafkaClasses } from "./kafka-classes.ts";
+import { skipReason } from "./kafka-jars.ts";
 
 interface KafkaDefinition {
   readonly name: string;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { repositoryRoot } from "../support/repository.js";
-import { SequencePlayer, type Step } from "./sequence-player.js";
+import { repositoryRoot } from "../support/repository.ts";
+import { SequencePlayer, type Step } from "./sequence-player.ts";
 
 // Replays recorded sequences of requests for consumer, share and streams groups. The responses must match
 // those that Apache Kafka returned: 4.4.0 for most streams groups, and otherwise 4.3.1.

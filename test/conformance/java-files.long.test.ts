@@ -4,14 +4,14 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { resolveProviders } from "../../src/core/config/providers.js";
-import { parseJaas } from "../../src/core/config/security/jaas.js";
-import { JaasFile } from "../../src/core/config/security/jaas-file.js";
-import { contexts, exchange } from "../../src/runtime/network/tls.test.support.js";
-import { TlsSettingError } from "../../src/runtime/network/tls-setting-error.js";
-import { PROCESS_FILES } from "../../src/runtime/process/config-files.js";
-import { KafkaClasses } from "./kafka-classes.js";
-import { skipReason } from "./kafka-jars.js";
+import { resolveProviders } from "../../src/core/config/providers.ts";
+import { parseJaas } from "../../src/core/config/security/jaas.ts";
+import { JaasFile } from "../../src/core/config/security/jaas-file.ts";
+import { contexts, exchange } from "../../src/runtime/network/tls.test.support.ts";
+import { TlsSettingError } from "../../src/runtime/network/tls-setting-error.ts";
+import { PROCESS_FILES } from "../../src/runtime/process/config-files.ts";
+import { KafkaClasses } from "./kafka-classes.ts";
+import { skipReason } from "./kafka-jars.ts";
 
 // Creates key stores, trust stores and JAAS files with the usual tools. Holdfast must judge each as
 // Apache Kafka's own classes do.

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { JARS } from "./kafka-jars.js";
+import { JARS } from "./kafka-jars.ts";
 
 const SOURCES = join("test", "conformance", "java");
 

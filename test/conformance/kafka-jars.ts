@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { kafkaJars } from "../../src/cluster/engines/kafka.js";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
-import { CACHE } from "../support/tools.js";
+import { kafkaJars } from "../../src/cluster/engines/kafka.ts";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.ts";
+import { CACHE } from "../support/tools.ts";
 
 const { KAFKA_HOME } = process.env;
 

@@ -1,5 +1,5 @@
-import { defaultValue } from "../../src/core/protocol/layout.js";
-import { type Field, type Fields, hasVersion, INT64_MAX, type Primitive } from "../../src/core/protocol/schema.js";
+import { defaultValue } from "../../src/core/protocol/layout.ts";
+import { type Field, type Fields, hasVersion, INT64_MAX, type Primitive } from "../../src/core/protocol/schema.ts";
 
 // Converts values to and from the JSON format of Kafka's JsonConverter classes.
 

@@ -1,5 +1,5 @@
-import { jarPath } from "./kafka-jars.js";
-import { readZip } from "./zip.js";
+import { jarPath } from "./kafka-jars.ts";
+import { readZip } from "./zip.ts";
 
 /** The parts of Kafka's message descriptions that define the wire format. */
 export interface MessageJson {

@@ -1,4 +1,4 @@
-import type { Schema } from "../../src/core/protocol/schema.js";
+import type { Schema } from "../../src/core/protocol/schema.ts";
 
 const VOTER_VIEW = "the voters in the sender's log";
 

@@ -12,17 +12,17 @@ import {
 } from "@bufbuild/protobuf";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { createCodec } from "../../src/schemas/codec.js";
-import { toDescriptor } from "../../src/schemas/protobuf/descriptor-writer.js";
-import { meaningOf } from "../../src/schemas/protobuf/proto-lookup.js";
-import { normalizeProto } from "../../src/schemas/protobuf/proto-normalizer.js";
-import { printProto } from "../../src/schemas/protobuf/proto-printer.js";
-import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.js";
-import { generateProto, UNITS_PROTO } from "../support/proto-generator.js";
-import { randomProtoJson } from "../support/proto-values.js";
-import { runProtoc, withoutProtoc } from "../support/protoc.js";
-import { sampleSize } from "../support/variants.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { createCodec } from "../../src/schemas/codec.ts";
+import { toDescriptor } from "../../src/schemas/protobuf/descriptor-writer.ts";
+import { meaningOf } from "../../src/schemas/protobuf/proto-lookup.ts";
+import { normalizeProto } from "../../src/schemas/protobuf/proto-normalizer.ts";
+import { printProto } from "../../src/schemas/protobuf/proto-printer.ts";
+import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.ts";
+import { generateProto, UNITS_PROTO } from "../support/proto-generator.ts";
+import { randomProtoJson } from "../support/proto-values.ts";
+import { runProtoc, withoutProtoc } from "../support/protoc.ts";
+import { sampleSize } from "../support/variants.ts";
 
 const SEEDS = Number(process.env.HOLDFAST_SCHEMA_SEEDS ?? sampleSize(24, 500));
 const REFERENCES = [{ name: "units.proto", text: UNITS_PROTO }];

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { meaningOf } from "../../src/schemas/protobuf/proto-lookup.js";
-import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.js";
-import { askRegistry, registerSchema } from "../support/registry-requests.js";
-import { repositoryRoot } from "../support/repository.js";
-import { sampleSize } from "../support/variants.js";
+import { Holdfast } from "../../src/index.ts";
+import { meaningOf } from "../../src/schemas/protobuf/proto-lookup.ts";
+import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.ts";
+import { askRegistry, registerSchema } from "../support/registry-requests.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { sampleSize } from "../support/variants.ts";
 
 // Replays the files in registry-responses/. With several brokers, each request reaches the next one.
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis } from "../../src/core/protocol/apis.js";
-import { defaultValue } from "../../src/core/protocol/layout.js";
-import { type Field, type Fields, INT64_MAX, type Schema } from "../../src/core/protocol/schema.js";
-import { SCHEMAS_BY_JAR } from "../../src/core/protocol/testing/schemas.js";
-import { skipReason } from "./kafka-jars.js";
-import { type FieldJson, fieldName, fieldsOf, type MessageJson, messagesInJar } from "./message-json.js";
-import { withoutOwnFields } from "./own-fields.js";
+import { type Api, Apis } from "../../src/core/protocol/apis.ts";
+import { defaultValue } from "../../src/core/protocol/layout.ts";
+import { type Field, type Fields, INT64_MAX, type Schema } from "../../src/core/protocol/schema.ts";
+import { SCHEMAS_BY_JAR } from "../../src/core/protocol/testing/schemas.ts";
+import { skipReason } from "./kafka-jars.ts";
+import { type FieldJson, fieldName, fieldsOf, type MessageJson, messagesInJar } from "./message-json.ts";
+import { withoutOwnFields } from "./own-fields.ts";
 
 const skip = await skipReason({ java: false });
 

@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
-import { ConfigRules } from "../../src/core/config/config-rules.js";
-import { TestCluster } from "../../src/core/metadata/controller.test.support.js";
-import { type Api, type ApiName, Apis } from "../../src/core/protocol/apis.js";
-import { decode } from "../../src/core/protocol/codec.js";
-import { ConsumerProtocolAssignment } from "../../src/core/protocol/consumer-protocol/assignment.js";
-import { ConsumerProtocolSubscription } from "../../src/core/protocol/consumer-protocol/subscription.js";
-import { encodePrefixed } from "../../src/core/protocol/coordinator-record.js";
-import { decodeResponse, encodeRequest } from "../../src/core/protocol/frames.js";
-import { ProtocolError } from "../../src/core/protocol/protocol-error.js";
-import type { Schema } from "../../src/core/protocol/schema.js";
-import { authorizerWith } from "../../src/core/security/authorizer.test.support.js";
-import { FrontBench, type TestClient } from "../../src/core/server/front/front.test.support.js";
-import { HANDLERS } from "../../src/core/server/handlers/registry.js";
-import { fromKafkaJson, toKafkaJson } from "./kafka-json.js";
+import { ConfigRules } from "../../src/core/config/config-rules.ts";
+import { TestCluster } from "../../src/core/metadata/controller.test.support.ts";
+import { type Api, type ApiName, Apis } from "../../src/core/protocol/apis.ts";
+import { decode } from "../../src/core/protocol/codec.ts";
+import { ConsumerProtocolAssignment } from "../../src/core/protocol/consumer-protocol/assignment.ts";
+import { ConsumerProtocolSubscription } from "../../src/core/protocol/consumer-protocol/subscription.ts";
+import { encodePrefixed } from "../../src/core/protocol/coordinator-record.ts";
+import { decodeResponse, encodeRequest } from "../../src/core/protocol/frames.ts";
+import { ProtocolError } from "../../src/core/protocol/protocol-error.ts";
+import type { Schema } from "../../src/core/protocol/schema.ts";
+import { authorizerWith } from "../../src/core/security/authorizer.test.support.ts";
+import { FrontBench, type TestClient } from "../../src/core/server/front/front.test.support.ts";
+import { HANDLERS } from "../../src/core/server/handlers/registry.ts";
+import { fromKafkaJson, toKafkaJson } from "./kafka-json.ts";
 
 type Json = Record<string, unknown>;
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { BrokerLink, type ResponseOf } from "../../src/admin/client/broker-link.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { METADATA_TOPIC_ID } from "../../src/core/base/uuid.js";
-import { type Api, Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { engine, makeTopic, startCluster, until } from "../support/cluster.js";
+import { BrokerLink, type ResponseOf } from "../../src/admin/client/broker-link.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { METADATA_TOPIC_ID } from "../../src/core/base/uuid.ts";
+import { type Api, Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { engine, makeTopic, startCluster, until } from "../support/cluster.ts";
 
 // Tests the requests that clients send before they produce or consume, on real brokers of either
 // engine. Metadata is tested in every version.

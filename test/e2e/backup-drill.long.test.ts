@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { read } from "../house/source.js";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN } from "../support/main-process.js";
-import { freePorts } from "../support/node-group.js";
+import { read } from "../house/source.ts";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN } from "../support/main-process.ts";
+import { freePorts } from "../support/node-group.ts";
 
 const skip = process.platform === "win32" && "the drill needs a POSIX shell";
 

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
-import { type ClusterOptions, Holdfast } from "../../src/index.js";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
+import { type ClusterOptions, Holdfast } from "../../src/index.ts";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.ts";
 
 const cli = await CommandLine.open();
 after(() => cli.close());

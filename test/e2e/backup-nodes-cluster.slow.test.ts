@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { STANDARD_AUTHORIZER } from "../../src/core/config/unsupported.js";
-import { untilServing } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { STANDARD_AUTHORIZER } from "../../src/core/config/unsupported.ts";
+import { untilServing } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
 
 // One node with an ACL is backed up continuously, and restored on sites of other shapes.
 

@@ -3,19 +3,19 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import kafkajs from "kafkajs";
-import type { ClusterStatus } from "../../src/admin/reports.js";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
+import type { ClusterStatus } from "../../src/admin/reports.ts";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
 import {
   brokerSettings,
   clientSettings,
   javaSettings,
   newSecurity,
   securityProperties,
-} from "../../src/cluster/security/cluster-security.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
+} from "../../src/cluster/security/cluster-security.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
 
 // Backs up three `serve` nodes with TLS, logins and ACLs while kafkajs runs transactions. The backup
 // is restored on nodes with other addresses, two log directories and a dynamic quorum.

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { CommandLine } from "../support/command-line.js";
-import { MockS3 } from "../support/mock-s3.js";
-import { tinyDisk } from "../support/tiny-disk.js";
+import { Holdfast } from "../../src/index.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { MockS3 } from "../support/mock-s3.ts";
+import { tinyDisk } from "../support/tiny-disk.ts";
 
 const cli = await CommandLine.open();
 const cluster = await Holdfast.start({ brokers: 1, topics: ["orders"] });

@@ -4,11 +4,11 @@ import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, type TestContext, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { CommandLine } from "../support/command-line.js";
-import type { Outcome } from "../support/main-process.js";
-import { BUCKET, S3_KEYS, type S3Server, startS3Server } from "../support/s3-server.js";
-import { toolSkipReason } from "../support/tools.js";
+import { Holdfast } from "../../src/index.ts";
+import { CommandLine } from "../support/command-line.ts";
+import type { Outcome } from "../support/main-process.ts";
+import { BUCKET, S3_KEYS, type S3Server, startS3Server } from "../support/s3-server.ts";
+import { toolSkipReason } from "../support/tools.ts";
 
 const cli = await CommandLine.open();
 after(() => cli.close());

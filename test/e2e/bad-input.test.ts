@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { createConnection, type Socket } from "node:net";
 import { after, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { engine, leaderOf, makeTopic, startCluster } from "../support/cluster.js";
-import { type OneProduce, produceOnce } from "../support/produce-once.js";
-import { Workload } from "../support/workload.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { engine, leaderOf, makeTopic, startCluster } from "../support/cluster.ts";
+import { type OneProduce, produceOnce } from "../support/produce-once.ts";
+import { Workload } from "../support/workload.ts";
 
 // While these tests send invalid input, another client keeps producing, and none of its records may
 // be lost.

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { BrokerReport } from "../../src/admin/reassignments/brokers.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { startCluster, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
+import type { BrokerReport } from "../../src/admin/reassignments/brokers.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { startCluster, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
 
 // Tests `holdfast broker` and throttled reassignments. Each test continues where the previous one ended.
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
-import { engine, makeTopic, untilServing } from "../support/cluster.js";
-import { openGreedyReaders } from "../support/greedy-readers.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { produceOnce } from "../support/produce-once.js";
-import { readAll } from "../support/workload.js";
+import { engine, makeTopic, untilServing } from "../support/cluster.ts";
+import { openGreedyReaders } from "../support/greedy-readers.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { produceOnce } from "../support/produce-once.ts";
+import { readAll } from "../support/workload.ts";
 
 // Tests clients that request a lot of data but read none of it, alongside a client that reads
 // normally.

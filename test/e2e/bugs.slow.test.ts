@@ -3,15 +3,15 @@ import { appendFile, mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { engine, leaderOf, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { runMain } from "../support/run-main.js";
-import { ScriptedShareConsumer } from "../support/scripted-share-consumer.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { engine, leaderOf, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { runMain } from "../support/run-main.ts";
+import { ScriptedShareConsumer } from "../support/scripted-share-consumer.ts";
 
 const LIMIT_MS = 90_000;
 const OFFSETS = "__consumer_offsets";
@@ -28,7 +28,7 @@ class BuggyCluster {
 
   static async start(t: TestContext, count: number, more: Record<string, string> = {}): Promise<BuggyCluster> {
     const { brokers, controllers } = await freePorts(count);
-    const launcher = [process.execPath, fileURLToPath(new URL("../support/buggy-node.js", import.meta.url))];
+    const launcher = [process.execPath, fileURLToPath(new URL("../support/buggy-node.ts", import.meta.url))];
     const specs = brokers.map((port, at) => ({
       id: at + 1,
       port,

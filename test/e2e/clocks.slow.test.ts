@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { after, before, describe, test } from "node:test";
-import type { HttpAddress } from "../../src/admin/client/broker-link.js";
-import { runProgram } from "../../src/cluster/engines/kafka.js";
-import type { ConsoleEvent } from "../../src/console/event.js";
-import { ConsoleFeed } from "../../src/console/server/feed/feed.js";
-import { Target } from "../../src/console/server/target.js";
-import { runProducer, runReader } from "../../src/learn/server/story-actions.js";
-import { explainBounds, isExact } from "../../src/learn/story/journey.js";
-import { parseRun } from "../../src/learn/story/run-file.js";
-import { Story } from "../../src/learn/story/story.js";
-import { BASE } from "../../src/learn/story/story.test.support.js";
-import { engine, makeTopic, until, untilInSync, untilServing } from "../support/cluster.js";
-import { freePorts, holdfast, NodeGroup, type NodeSpec } from "../support/node-group.js";
+import type { HttpAddress } from "../../src/admin/client/broker-link.ts";
+import { runProgram } from "../../src/cluster/engines/kafka.ts";
+import type { ConsoleEvent } from "../../src/console/event.ts";
+import { ConsoleFeed } from "../../src/console/server/feed/feed.ts";
+import { Target } from "../../src/console/server/target.ts";
+import { runProducer, runReader } from "../../src/learn/server/story-actions.ts";
+import { explainBounds, isExact } from "../../src/learn/story/journey.ts";
+import { parseRun } from "../../src/learn/story/run-file.ts";
+import { BASE } from "../../src/learn/story/story.test.support.ts";
+import { Story } from "../../src/learn/story/story.ts";
+import { engine, makeTopic, until, untilInSync, untilServing } from "../support/cluster.ts";
+import { freePorts, holdfast, NodeGroup, type NodeSpec } from "../support/node-group.ts";
 
 // Simulates brokers on different hosts: broker 1 gets a monotonic clock that is 11 days ahead of
 // the other brokers' clocks. The times in a record's journey must still be plausible.

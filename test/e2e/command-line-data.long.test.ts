@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { engine, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN, type Outcome, type Running } from "../support/main-process.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { engine, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN, type Outcome, type Running } from "../support/main-process.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 // Tests the group, config, record and trace commands on one cluster, including every kind of
 // invalid input.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { get } from "node:http";
 import { test } from "node:test";
-import { openUpCommand } from "../support/up-command.js";
+import { openUpCommand } from "../support/up-command.ts";
 
 // This test needs the console's pages, which the other tests of the command line do not build.
 

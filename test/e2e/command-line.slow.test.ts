@@ -5,10 +5,10 @@ import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { engine, until } from "../support/cluster.js";
-import { MAIN } from "../support/main-process.js";
-import { isGone, openUpCommand, type ReadyLine } from "../support/up-command.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { engine, until } from "../support/cluster.ts";
+import { MAIN } from "../support/main-process.ts";
+import { isGone, openUpCommand, type ReadyLine } from "../support/up-command.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 // Tests `holdfast up` where it meets another run: its data, its ports and its leftovers.
 

@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { mkdir, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { until } from "../support/cluster.js";
-import { isGone, openUpCommand } from "../support/up-command.js";
+import { until } from "../support/cluster.ts";
+import { isGone, openUpCommand } from "../support/up-command.ts";
 
 // Runs the commands as a shell would. Checks exit codes and standard output, and looks for leftover
 // files and processes.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openUpCommand } from "../support/up-command.js";
+import { openUpCommand } from "../support/up-command.ts";
 
 const { shell, holdfast, up } = await openUpCommand();
 

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { deleteUser } from "../../src/admin/access/users.js";
-import { Admin } from "../../src/admin/admin.js";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { awakeRuntime } from "../../src/cluster/awake-runtime.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { Holdfast } from "../../src/embedded/holdfast.js";
-import { until } from "../support/cluster.js";
-import { PASSWORD, postSignIn, signIn } from "../support/team-cluster.js";
-import { openTeamConsole } from "../support/team-console.js";
+import { deleteUser } from "../../src/admin/access/users.ts";
+import { Admin } from "../../src/admin/admin.ts";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { awakeRuntime } from "../../src/cluster/awake-runtime.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { Holdfast } from "../../src/embedded/holdfast.ts";
+import { until } from "../support/cluster.ts";
+import { PASSWORD, postSignIn, signIn } from "../support/team-cluster.ts";
+import { openTeamConsole } from "../support/team-console.ts";
 
 // Tests the sessions of a console whose only bootstrap server fails.
 

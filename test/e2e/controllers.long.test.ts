@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { engine, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
-import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
-import { produceOnce } from "../support/produce-once.js";
-import { readAll, Workload } from "../support/workload.js";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { engine, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.ts";
+import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.ts";
+import { produceOnce } from "../support/produce-once.ts";
+import { readAll, Workload } from "../support/workload.ts";
 
 // Tests three controllers and three brokers in separate processes. The dynamic quorum is formatted
 // with the same command that operators use.

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { METADATA_TOPIC } from "../../src/core/storage/files/file-names.js";
-import { engine } from "../support/cluster.js";
-import { DamagedNodes, NODES, SEGMENT_RECORDS } from "../support/damaged-nodes.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { METADATA_TOPIC } from "../../src/core/storage/files/file-names.ts";
+import { engine } from "../support/cluster.ts";
+import { DamagedNodes, NODES, SEGMENT_RECORDS } from "../support/damaged-nodes.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 // A sample of file × damage × role × restart order on real processes. The simulator runs the whole
 // matrix. Each case ends with every record readable, and with identical segments on all nodes.

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { choosePorts } from "../../src/cluster/port-plan.js";
-import { CommandLine } from "../support/command-line.js";
+import { choosePorts } from "../../src/cluster/port-plan.ts";
+import { CommandLine } from "../support/command-line.ts";
 
 // Tests what docs/guide/running.md says about a cluster's data directory.
 

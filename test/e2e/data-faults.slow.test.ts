@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { engine, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
+import { engine, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
 
 const skip = engine === "holdfast" ? false : "only Holdfast's brokers can lose power";
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { onTopic, rightText } from "../../src/admin/access/rights.js";
-import { Admin } from "../../src/admin/admin.js";
-import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.js";
-import { CommandTarget, targetProperties } from "../support/command-target.js";
-import { DeadLetterTopic, interruptedAt, Killed } from "../support/dead-letters.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
+import { onTopic, rightText } from "../../src/admin/access/rights.ts";
+import { Admin } from "../../src/admin/admin.ts";
+import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.ts";
+import { CommandTarget, targetProperties } from "../support/command-target.ts";
+import { DeadLetterTopic, interruptedAt, Killed } from "../support/dead-letters.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
 
 test("`dlq` names each missing right, and continues a killed run without Read on the origin", async (context) => {
   const { brokers, controllers } = await freePorts(1);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { type TestContext, test } from "node:test";
-import { until, untilServing } from "../support/cluster.js";
-import { NodeGroup } from "../support/node-group.js";
-import { singleNode } from "../support/single-node.js";
+import { until, untilServing } from "../support/cluster.ts";
+import { NodeGroup } from "../support/node-group.ts";
+import { singleNode } from "../support/single-node.ts";
 
 /** The namespaces of a container, which sees neither the sockets nor the processes of another one. */
 const CONTAINER = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc"];

@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { rm, writeFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { KINDS } from "../../src/cli/commands/events.js";
-import { read } from "../house/source.js";
-import { engine } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
+import { KINDS } from "../../src/cli/commands/events.ts";
+import { read } from "../house/source.ts";
+import { engine } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import type { Running } from "../support/main-process.ts";
 
 // Checks the documentation's claims against a real cluster.
 
@@ -95,7 +95,7 @@ function examples(): string[] {
  * its imports resolve.
  */
 async function runModule(name: string, code: string, wanted: string | null): Promise<string> {
-  const file = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
+  const file = fileURLToPath(new URL(`../../dist/${name}.mjs`, import.meta.url));
   await writeFile(file, code);
   const child = spawn(process.execPath, [file], { stdio: ["ignore", "pipe", "inherit"] });
   let text = "";

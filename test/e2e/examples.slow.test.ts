@@ -3,11 +3,11 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { filesBelow, read, root } from "../house/source.js";
-import { type Program, Project } from "../support/project.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { filesBelow, read, root } from "../house/source.ts";
+import { type Program, Project } from "../support/project.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
 
 // Runs the commands and examples from the README and the guides exactly as printed, in a project
 // that has the package installed. The examples on a page share one session.

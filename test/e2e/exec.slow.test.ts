@@ -3,10 +3,10 @@ import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN } from "../support/main-process.js";
-import { freePorts } from "../support/node-group.js";
-import { OLD_CLIENT_PROGRAM } from "../support/old-client.js";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN } from "../support/main-process.ts";
+import { freePorts } from "../support/node-group.ts";
+import { OLD_CLIENT_PROGRAM } from "../support/old-client.ts";
 
 let cli: CommandLine;
 before(async () => {

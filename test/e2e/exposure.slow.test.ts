@@ -4,13 +4,13 @@ import { mkdirSync, readdirSync, readFileSync, readlinkSync, statSync } from "no
 import { createConnection } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { read } from "../house/source.js";
-import { engine, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { read } from "../house/source.ts";
+import { engine, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import type { Running } from "../support/main-process.ts";
 
 // Compares SECURITY.md with what `up --secure` and `console` open, and tries each entry without credentials.
 

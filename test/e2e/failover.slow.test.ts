@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { after, afterEach, before, beforeEach, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { electLeaders } from "../../src/admin/topics/elections.js";
-import { reassign } from "../../src/admin/topics/reassignments.js";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { electLeaders } from "../../src/admin/topics/elections.ts";
+import { reassign } from "../../src/admin/topics/reassignments.ts";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
 import {
   engine,
   leaderOf,
@@ -18,11 +18,11 @@ import {
   untilInSync,
   untilServing,
   withAdmin,
-} from "../support/cluster.js";
-import type { Acknowledged } from "../support/history.js";
-import { produceOnce } from "../support/produce-once.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { readAll, Workload } from "../support/workload.js";
+} from "../support/cluster.ts";
+import type { Acknowledged } from "../support/history.ts";
+import { produceOnce } from "../support/produce-once.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { readAll, Workload } from "../support/workload.ts";
 
 // Kills and pauses real processes while 200 records per second are sent to 12 partitions with
 // acks=all. Afterwards, every acknowledged record must be read exactly once, in order and at the

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { GroupReader } from "../../src/admin/groups/group-reader.js";
-import { coordinatorOf } from "../../src/admin/groups/groups.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { ASSIGNORS } from "../../src/core/client/assignors.js";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
-import { WAIT_MS } from "../support/records.js";
-import { EXIT_CODE_AFTER_SIGNAL } from "../support/windows.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { GroupReader } from "../../src/admin/groups/group-reader.ts";
+import { coordinatorOf } from "../../src/admin/groups/groups.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { ASSIGNORS } from "../../src/core/client/assignors.ts";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import type { Running } from "../support/main-process.ts";
+import { WAIT_MS } from "../support/records.ts";
+import { EXIT_CODE_AFTER_SIGNAL } from "../support/windows.ts";
 
 // Tests the offsets and lags that commands report, and the changes that they notice while running:
 // transactions, new partitions and recreated topics.

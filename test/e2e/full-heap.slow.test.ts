@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { type TestContext, test } from "node:test";
-import { listGroups } from "../../src/admin/groups/groups.js";
-import { ENTRY_BYTES, STATE_RULES } from "../../src/core/config/memory/state-kinds.js";
-import { engine, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
-import { holdfast } from "../support/node-group.js";
-import { FILLERS, fill, PARTITIONS, StateClient, TIMEOUT_MS, TOPIC } from "../support/state/fillers.js";
-import { ABORTS, prepareHistory, writeHistory } from "../support/state/history.js";
-import { makeNodes } from "../support/state/small-nodes.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { listGroups } from "../../src/admin/groups/groups.ts";
+import { ENTRY_BYTES, STATE_RULES } from "../../src/core/config/memory/state-kinds.ts";
+import { engine, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.ts";
+import { holdfast } from "../support/node-group.ts";
+import { FILLERS, fill, PARTITIONS, StateClient, TIMEOUT_MS, TOPIC } from "../support/state/fillers.ts";
+import { ABORTS, prepareHistory, writeHistory } from "../support/state/history.ts";
+import { makeNodes } from "../support/state/small-nodes.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 const skip = engine === "kafka" && "Apache Kafka has neither the limits nor the commands";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ApplicationReport } from "../../src/admin/applications/incident.js";
-import { makeTopic, startCluster, until } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { holdfast } from "../support/node-group.js";
+import type { ApplicationReport } from "../../src/admin/applications/incident.ts";
+import { makeTopic, startCluster, until } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { holdfast } from "../support/node-group.ts";
 
 const LIMIT_MS = 120_000;
 const TRAFFIC_MS = 500;

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { engine, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { freePorts } from "../support/node-group.js";
+import { engine, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { freePorts } from "../support/node-group.ts";
 
 const skip = engine === "kafka" && "needs Holdfast's own commands";
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { engine, makeTopic, until, untilServing, withAdmin } from "../support/cluster.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { readAll } from "../support/workload.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { engine, makeTopic, until, untilServing, withAdmin } from "../support/cluster.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { readAll } from "../support/workload.ts";
 
 const HEAP_MB = 40;
 const PARTITIONS = 100;

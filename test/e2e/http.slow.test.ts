@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { get } from "node:http";
 import { after, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { RELEASE } from "../../src/runtime/release.js";
-import { engine, leaderOf, makeTopic, startCluster, until } from "../support/cluster.js";
-import { produceOnce } from "../support/produce-once.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { RELEASE } from "../../src/runtime/release.ts";
+import { engine, leaderOf, makeTopic, startCluster, until } from "../support/cluster.ts";
+import { produceOnce } from "../support/produce-once.ts";
 
 // Tests the brokers' HTTP endpoints, which Apache Kafka does not have.
 

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { KEY_STORES } from "../../src/runtime/network/key-stores/examples.test.support.js";
-import { engine, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { freePorts } from "../support/node-group.js";
+import { KEY_STORES } from "../../src/runtime/network/key-stores/examples.test.support.ts";
+import { engine, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { freePorts } from "../support/node-group.ts";
 
 // Starts a secured node from the variables of Kafka's Docker images, and logs in to it.
 

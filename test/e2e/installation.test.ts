@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { repositoryRoot } from "../support/repository.js";
+import { repositoryRoot } from "../support/repository.ts";
 
 // Tests the error messages for a clone that is only partly installed or built, and for a Node
 // version that is too old.

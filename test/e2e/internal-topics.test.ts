@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { makeTopic, startCluster } from "../support/cluster.js";
-import { holdfast } from "../support/node-group.js";
+import { makeTopic, startCluster } from "../support/cluster.ts";
+import { holdfast } from "../support/node-group.ts";
 
 test("a topic that the cluster depends on is deleted or extended only with --internal", async (t) => {
   const cluster = await startCluster({ brokers: 1 });

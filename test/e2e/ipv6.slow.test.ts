@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ipv6Loopback } from "../../src/cluster/port-plan.js";
-import { CommandLine } from "../support/command-line.js";
-import { freePorts, holdfast, NodeGroup } from "../support/node-group.js";
+import { ipv6Loopback } from "../../src/cluster/port-plan.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { freePorts, holdfast, NodeGroup } from "../support/node-group.ts";
 
 const skip = ipv6Loopback() === null && "this machine has no IPv6";
 

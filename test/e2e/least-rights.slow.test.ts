@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { onCluster, onTopic } from "../../src/admin/access/rights.js";
-import { startMoves } from "../../src/admin/reassignments/execution.js";
-import { removeThrottles, throttledTopics } from "../../src/admin/reassignments/throttles.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { fetchReassignments } from "../../src/admin/topics/reassignments.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { CommandTarget, targetProperties } from "../support/command-target.js";
-import { commandTests } from "../support/command-tests.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { routeTests } from "../support/route-tests.js";
+import { onCluster, onTopic } from "../../src/admin/access/rights.ts";
+import { startMoves } from "../../src/admin/reassignments/execution.ts";
+import { removeThrottles, throttledTopics } from "../../src/admin/reassignments/throttles.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { fetchReassignments } from "../../src/admin/topics/reassignments.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { CommandTarget, targetProperties } from "../support/command-target.ts";
+import { commandTests } from "../support/command-tests.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { routeTests } from "../support/route-tests.ts";
 
 let group: NodeGroup;
 let target: CommandTarget;

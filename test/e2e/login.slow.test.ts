@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { ClientSettings } from "../../src/cluster/security/cluster-security.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { kafkaJsWith, topicsOf } from "../support/embedded-logins.js";
-import { MAIN, type Running } from "../support/main-process.js";
+import type { ClientSettings } from "../../src/cluster/security/cluster-security.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { kafkaJsWith, topicsOf } from "../support/embedded-logins.ts";
+import { MAIN, type Running } from "../support/main-process.ts";
 
 // Tests how the commands log in to a secured cluster.
 
@@ -89,7 +89,7 @@ test("`user` creates, changes, lists and deletes a user's credentials for all me
 });
 
 test("within `exec --secure`, commands and test files get their login settings through the environment", async () => {
-  const fixtures = new URL("../../src/embedded/vitest.js", import.meta.url).href;
+  const fixtures = new URL("../../src/embedded/vitest.ts", import.meta.url).href;
   // With a different runtime directory, the command cannot get the credentials from the list of
   // running clusters.
   const script = `

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import type { Running } from "../support/main-process.ts";
 
 // Tests the operations that may lose acknowledged records. Either the command must warn beforehand,
 // or the cluster's health must report the loss afterwards.

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import type { Readable } from "node:stream";
 import { after, before, test } from "node:test";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import type { Running } from "../support/main-process.ts";
 
 // Tests the commands' output when a majority of the controllers is down.
 

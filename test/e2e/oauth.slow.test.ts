@@ -3,10 +3,10 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { CommandLine } from "../support/command-line.js";
-import { kafkaJsWith, topicsOf } from "../support/embedded-logins.js";
-import { printedSettings } from "../support/printed-settings.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { CommandLine } from "../support/command-line.ts";
+import { kafkaJsWith, topicsOf } from "../support/embedded-logins.ts";
+import { printedSettings } from "../support/printed-settings.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 const SMALL = ["--brokers", "1", "--topic", "orders"];
 let cli: CommandLine;

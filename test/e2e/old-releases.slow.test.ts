@@ -1,14 +1,14 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { after, before, describe } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { decodeRequestHeader, encodeResponse } from "../../src/core/protocol/frames.js";
-import { CommandTarget, targetProperties } from "../support/command-target.js";
-import { commandTests } from "../support/command-tests.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { RECORDED_API_VERSIONS } from "../support/recorded-api-versions.js";
-import { routeTests } from "../support/route-tests.js";
-import { sample } from "../support/variants.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { decodeRequestHeader, encodeResponse } from "../../src/core/protocol/frames.ts";
+import { CommandTarget, targetProperties } from "../support/command-target.ts";
+import { commandTests } from "../support/command-tests.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { RECORDED_API_VERSIONS } from "../support/recorded-api-versions.ts";
+import { routeTests } from "../support/route-tests.ts";
+import { sample } from "../support/variants.ts";
 
 // Runs the commands against a Holdfast broker that offers only the API versions of an older release of
 // Apache Kafka. The tests in test/kafka-versions use the real brokers.

@@ -1,7 +1,7 @@
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { engine, leaderOf, makeTopic, startCluster, until, untilInSync } from "../support/cluster.js";
-import { Workload } from "../support/workload.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { engine, leaderOf, makeTopic, startCluster, until, untilInSync } from "../support/cluster.ts";
+import { Workload } from "../support/workload.ts";
 
 // Tests a link that is broken in only one direction, so that a broker can send but not receive, or
 // the reverse. Clients can always reach the broker.

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import { after, before, test } from "node:test";
-import { engine, makeTopic, untilInSync, untilServing } from "../support/cluster.js";
-import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { Workload } from "../support/workload.js";
+import { engine, makeTopic, untilInSync, untilServing } from "../support/cluster.ts";
+import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { Workload } from "../support/workload.ts";
 
 // Tests three brokers that have more partitions than their open-file limit.
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import type { ConsoleEvent } from "../../src/console/event.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { makeTopic, startCluster, withAdmin } from "../support/cluster.js";
-import { startMain } from "../support/main-process.js";
-import { holdfast } from "../support/node-group.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import type { ConsoleEvent } from "../../src/console/event.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { makeTopic, startCluster, withAdmin } from "../support/cluster.ts";
+import { startMain } from "../support/main-process.ts";
+import { holdfast } from "../support/node-group.ts";
 
 // Machines fall silent. Each test continues the one before.
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { waitForBrokers } from "../../src/admin/readiness.js";
-import { Holdfast } from "../../src/index.js";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN, type Running } from "../support/main-process.js";
+import { waitForBrokers } from "../../src/admin/readiness.ts";
+import { Holdfast } from "../../src/index.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN, type Running } from "../support/main-process.ts";
 
 /** The ports of a single broker, in the order in which they are chosen. */
 const PORTS = ["client", "controller", "HTTP", "console"] as const;
@@ -18,7 +18,7 @@ after(() => cli.close());
 
 function startLosing(port: (typeof PORTS)[number], args: readonly string[]): Running {
   return cli.start(args, "", {
-    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("../support/port-thief.js", import.meta.url).href}`,
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} --import ${new URL("../support/port-thief.ts", import.meta.url).href}`,
     HOLDFAST_TEST_STOLEN_PORT: String(PORTS.indexOf(port)),
   });
 }

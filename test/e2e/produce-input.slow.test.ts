@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { after, before, test } from "node:test";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN, type Running } from "../support/main-process.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN, type Running } from "../support/main-process.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 // Tests that `produce` accepts common input file formats, and that `consume` returns their
 // contents.

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { test } from "node:test";
-import { MAIN } from "../support/main-process.js";
-import { repositoryRoot } from "../support/repository.js";
+import { MAIN } from "../support/main-process.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 const folder = join(repositoryRoot(), "dist", "program");
 

@@ -4,12 +4,12 @@ import { rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { hasStoppedOnFullDisk } from "../../proof/faults/disks.js";
-import { namespaceProblem } from "../../proof/sites/isolation.js";
-import { hasPrometheus } from "../../proof/watch/prometheus.js";
-import { tinyDisk } from "../support/tiny-disk.js";
+import { hasStoppedOnFullDisk } from "../../proof/faults/disks.ts";
+import { namespaceProblem } from "../../proof/sites/isolation.ts";
+import { hasPrometheus } from "../../proof/watch/prometheus.ts";
+import { tinyDisk } from "../support/tiny-disk.ts";
 
-const PROOF = fileURLToPath(new URL("../../proof/main.js", import.meta.url));
+const PROOF = fileURLToPath(new URL("../../proof/main.ts", import.meta.url));
 const skip = process.platform === "win32" ? "the proof needs POSIX signals" : false;
 
 test("the proof kills a leader under load, finds no anomaly, notices the fault, and prints its table", { skip }, () => {

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, watch } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { loseAndRecover, offsetsOf, type RecoveryReport, untilSaved } from "../support/lost-cluster.js";
-import { ScriptedShareConsumer } from "../support/scripted-share-consumer.js";
-import { EAGER_TIERS, LIMIT_MS } from "../support/tiered-storage.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { loseAndRecover, offsetsOf, type RecoveryReport, untilSaved } from "../support/lost-cluster.ts";
+import { ScriptedShareConsumer } from "../support/scripted-share-consumer.ts";
+import { EAGER_TIERS, LIMIT_MS } from "../support/tiered-storage.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 const skip = engine === "kafka" && "Apache Kafka cannot be recovered from its store";
 const ACCEPT = 1;

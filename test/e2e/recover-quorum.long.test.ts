@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { makeTopic, until, untilInSync, untilServing } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { holdfast } from "../support/node-group.js";
-import { FIRST_SEGMENT, flipBitIn, Nodes, skip, succeeded } from "../support/recovery.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { makeTopic, until, untilInSync, untilServing } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { holdfast } from "../support/node-group.ts";
+import { FIRST_SEGMENT, flipBitIn, Nodes, skip, succeeded } from "../support/recovery.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 // Tests `holdfast recover quorum` on the directories of stopped nodes.
 

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fetchHealth } from "../../src/admin/broker-health.js";
-import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
-import { holdfast } from "../support/node-group.js";
-import { FIRST_SEGMENT, flipBitIn, Nodes, skip, succeeded } from "../support/recovery.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { fetchHealth } from "../../src/admin/broker-health.ts";
+import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.ts";
+import { holdfast } from "../support/node-group.ts";
+import { FIRST_SEGMENT, flipBitIn, Nodes, skip, succeeded } from "../support/recovery.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 // Tests `holdfast recover` on running clusters whose damage no replica can repair.
 

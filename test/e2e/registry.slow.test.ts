@@ -5,12 +5,12 @@ import { open, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { mockService, ok } from "../../src/console/server/mock-service.test.support.js";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN, type Running } from "../support/main-process.js";
-import { askRegistry, ORDER_SCHEMA } from "../support/registry-requests.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { mockService, ok } from "../../src/console/server/mock-service.test.support.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN, type Running } from "../support/main-process.ts";
+import { askRegistry, ORDER_SCHEMA } from "../support/registry-requests.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 let cli: CommandLine;
 let up: Running;

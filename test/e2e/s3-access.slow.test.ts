@@ -8,12 +8,12 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
-import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
-import { readDocument, requestToken } from "../../src/runtime/oauth/issuer-requests.js";
-import { engine, makeTopic, startCluster } from "../support/cluster.js";
-import { startMain } from "../support/main-process.js";
-import { listen, MockS3, type S3Call } from "../support/mock-s3.js";
-import { Archive, EAGER_TIERS, TIERED_TOPIC } from "../support/tiered-storage.js";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.ts";
+import { readDocument, requestToken } from "../../src/runtime/oauth/issuer-requests.ts";
+import { engine, makeTopic, startCluster } from "../support/cluster.ts";
+import { startMain } from "../support/main-process.ts";
+import { listen, MockS3, type S3Call } from "../support/mock-s3.ts";
+import { Archive, EAGER_TIERS, TIERED_TOPIC } from "../support/tiered-storage.ts";
 
 // Every source of credentials is a server or a file of the test. Names below .localhost reach only this machine.
 

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
-import { ORDER_SCHEMA } from "../support/registry-requests.js";
+import { CommandLine } from "../support/command-line.ts";
+import type { Running } from "../support/main-process.ts";
+import { ORDER_SCHEMA } from "../support/registry-requests.ts";
 
 const HOUR_MS = 3_600_000;
 let cli: CommandLine;

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
-import { describeUsers } from "../../src/admin/access/users.js";
-import { Admin } from "../../src/admin/admin.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { type ClusterSecurity, javaSettings } from "../../src/cluster/security/cluster-security.js";
-import { serveConsole } from "../../src/console/server/serve.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.js";
+import { describeUsers } from "../../src/admin/access/users.ts";
+import { Admin } from "../../src/admin/admin.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { type ClusterSecurity, javaSettings } from "../../src/cluster/security/cluster-security.ts";
+import { serveConsole } from "../../src/console/server/serve.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.ts";
 
 const skip = engine === "kafka" ? "Apache Kafka's brokers have no HTTP endpoints" : false;
 /** Header with the console's token, which the brokers ignore. */

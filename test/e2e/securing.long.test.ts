@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
-import { formatProperties, parseProperties } from "../../src/core/config/properties.js";
-import { engine, makeTopic, type RunningCluster, untilInSync, untilServing } from "../support/cluster.js";
-import { freePorts, holdfast, NodeGroup } from "../support/node-group.js";
-import { repositoryRoot } from "../support/repository.js";
-import { readAll, Workload } from "../support/workload.js";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.ts";
+import { formatProperties, parseProperties } from "../../src/core/config/properties.ts";
+import { engine, makeTopic, type RunningCluster, untilInSync, untilServing } from "../support/cluster.ts";
+import { freePorts, holdfast, NodeGroup } from "../support/node-group.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { readAll, Workload } from "../support/workload.ts";
 
 // Follows the guide for securing a running cluster, using the settings shown in the guide.
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { engine, makeTopic, until, untilInSync, untilServing } from "../support/cluster.js";
-import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
-import { produceOnce } from "../support/produce-once.js";
-import { readAll, Workload } from "../support/workload.js";
+import { engine, makeTopic, until, untilInSync, untilServing } from "../support/cluster.ts";
+import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.ts";
+import { produceOnce } from "../support/produce-once.ts";
+import { readAll, Workload } from "../support/workload.ts";
 
 // Tests a controller and brokers that run as separate nodes. Each node has a server.properties in
 // Apache Kafka's format, and its directory is formatted with the same command that operators use.

@@ -5,13 +5,13 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, beforeEach, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { parseProperties } from "../../src/core/config/properties.js";
-import { engine, until } from "../support/cluster.js";
-import { type Outcome, startMain } from "../support/main-process.js";
-import { freePorts } from "../support/node-group.js";
-import { runMain } from "../support/run-main.js";
-import { EXIT_CODE_AFTER_SIGNAL, unlessOnWindows } from "../support/windows.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { parseProperties } from "../../src/core/config/properties.ts";
+import { engine, until } from "../support/cluster.ts";
+import { type Outcome, startMain } from "../support/main-process.ts";
+import { freePorts } from "../support/node-group.ts";
+import { runMain } from "../support/run-main.ts";
+import { EXIT_CODE_AFTER_SIGNAL, unlessOnWindows } from "../support/windows.ts";
 
 // Tests `format` and `serve` on a single node as operators use them, including messages and exit
 // codes.

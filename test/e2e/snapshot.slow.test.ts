@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { CommandLine } from "../support/command-line.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { Holdfast } from "../../src/index.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 let cli: CommandLine;
 before(async () => {

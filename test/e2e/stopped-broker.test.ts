@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { leaderOf, makeTopic, startCluster, untilInSync, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { leaderOf, makeTopic, startCluster, untilInSync, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 // Tests a cluster in which one of three brokers was stopped cleanly, as in each step of a rolling
 // restart.

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
 import {
   engine,
   leaderOf,
@@ -12,11 +12,11 @@ import {
   untilInSync,
   untilServing,
   withAdmin,
-} from "../support/cluster.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { produceOnce } from "../support/produce-once.js";
-import { tinyDisk } from "../support/tiny-disk.js";
-import { readAll, Workload } from "../support/workload.js";
+} from "../support/cluster.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { produceOnce } from "../support/produce-once.ts";
+import { tinyDisk } from "../support/tiny-disk.ts";
+import { readAll, Workload } from "../support/workload.ts";
 
 // Tests the files on disk, and what is guaranteed when a disk is lost or full or when retention
 // deletes segments.

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, beforeEach, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { findRebalance } from "../../src/admin/groups/group-rebalance.js";
-import { describeGroup, listGroups } from "../../src/console/server/groups.js";
-import { Holdfast, type Snapshot } from "../../src/index.js";
-import { CommandLine } from "../support/command-line.js";
-import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { findRebalance } from "../../src/admin/groups/group-rebalance.ts";
+import { describeGroup, listGroups } from "../../src/console/server/groups.ts";
+import { Holdfast, type Snapshot } from "../../src/index.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.ts";
 
 // Tests streams groups together with the commands, the console, restores and skipped time.
 

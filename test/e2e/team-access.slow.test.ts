@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { until } from "../support/cluster.js";
-import { PASSWORD, TeamCluster } from "../support/team-cluster.js";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { until } from "../support/cluster.ts";
+import { PASSWORD, TeamCluster } from "../support/team-cluster.ts";
 
 let cluster: TeamCluster;
 before(async () => {

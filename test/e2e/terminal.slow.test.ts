@@ -4,9 +4,9 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { engine, until } from "../support/cluster.js";
-import { MAIN } from "../support/main-process.js";
-import { repositoryRoot } from "../support/repository.js";
+import { engine, until } from "../support/cluster.ts";
+import { MAIN } from "../support/main-process.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 // Runs commands in a pseudo-terminal created by script(1), to test what users see and how the
 // commands respond to key presses.

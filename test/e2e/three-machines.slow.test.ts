@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { read, root } from "../house/source.js";
-import { until } from "../support/cluster.js";
-import { canCreateMachines, Workstation } from "./machines/workstation.js";
+import { read, root } from "../house/source.ts";
+import { until } from "../support/cluster.ts";
+import { canCreateMachines, Workstation } from "./machines/workstation.ts";
 
 const guide = read("docs/guide/three-machines.md");
 const alerts = read("deploy/alerts.yml");

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
-import { engine, makeTopic, startCluster, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { EAGER_TIERS, LIMIT_MS } from "../support/tiered-storage.js";
+import { engine, makeTopic, startCluster, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { EAGER_TIERS, LIMIT_MS } from "../support/tiered-storage.ts";
 
 const skip = engine === "kafka" && "Apache Kafka ignores who owns a store, and what it has";
 const cli = await CommandLine.open();

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, type TestContext, test } from "node:test";
-import { reassign } from "../../src/admin/topics/reassignments.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { nodeConfigOf } from "../../src/core/config/node-config-from.js";
-import type { S3Settings } from "../../src/core/config/s3-settings.js";
-import { s3Settings } from "../../src/core/config/tiered-storage.js";
-import type { StoreCompletion } from "../../src/core/ports/remote-store.js";
-import { S3Store } from "../../src/runtime/tiers/s3-store.js";
+import { reassign } from "../../src/admin/topics/reassignments.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { nodeConfigOf } from "../../src/core/config/node-config-from.ts";
+import type { S3Settings } from "../../src/core/config/s3-settings.ts";
+import { s3Settings } from "../../src/core/config/tiered-storage.ts";
+import type { StoreCompletion } from "../../src/core/ports/remote-store.ts";
+import { S3Store } from "../../src/runtime/tiers/s3-store.ts";
 import {
   engine,
   leaderOf,
@@ -17,13 +17,13 @@ import {
   startCluster,
   until,
   withAdmin,
-} from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { loseAndRecover } from "../support/lost-cluster.js";
-import { holdfast } from "../support/node-group.js";
-import { BUCKET, S3_KEYS, type S3Server, startS3Server } from "../support/s3-server.js";
-import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
-import { toolSkipReason } from "../support/tools.js";
+} from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { loseAndRecover } from "../support/lost-cluster.ts";
+import { holdfast } from "../support/node-group.ts";
+import { BUCKET, S3_KEYS, type S3Server, startS3Server } from "../support/s3-server.ts";
+import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.ts";
+import { toolSkipReason } from "../support/tools.ts";
 
 const skip = (engine === "kafka" && "Apache Kafka needs a plugin for S3") || toolSkipReason("micromamba", "--version");
 

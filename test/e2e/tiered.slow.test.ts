@@ -3,12 +3,12 @@ import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { reassign } from "../../src/admin/topics/reassignments.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { Holdfast } from "../../src/index.js";
-import { read } from "../house/source.js";
-import { engine, leaderOf, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
+import { reassign } from "../../src/admin/topics/reassignments.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { Holdfast } from "../../src/index.ts";
+import { read } from "../house/source.ts";
+import { engine, leaderOf, makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { Archive, EAGER_TIERS, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.ts";
 
 const skip = engine === "kafka" && "test/mixed/tiered.long.test.ts has tiered storage on Apache Kafka";
 let scratch = "";

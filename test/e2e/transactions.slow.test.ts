@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { writeBatch } from "../../src/sim/workload/records.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { MAIN } from "../support/main-process.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { writeBatch } from "../../src/sim/workload/records.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { MAIN } from "../support/main-process.ts";
 
 // Tests the transaction commands.
 

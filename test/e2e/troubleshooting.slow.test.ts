@@ -6,11 +6,11 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { explainSystemError } from "../../src/core/base/system-error.js";
-import { openFilesAdvice } from "../../src/runtime/disk/open-file-limit.js";
-import { read, root } from "../house/source.js";
-import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
+import { explainSystemError } from "../../src/core/base/system-error.ts";
+import { openFilesAdvice } from "../../src/runtime/disk/open-file-limit.ts";
+import { read, root } from "../house/source.ts";
+import { CommandLine } from "../support/command-line.ts";
+import type { Running } from "../support/main-process.ts";
 
 // Triggers the error messages that docs/guide/troubleshooting.md quotes.
 

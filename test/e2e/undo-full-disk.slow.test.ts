@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { ClusterStatus } from "../../src/admin/reports.js";
-import type { UndoList } from "../../src/admin/undo.js";
-import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
-import { runProgram } from "../../src/cluster/engines/kafka.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { read } from "../house/source.js";
-import { makeTopic, until, untilServing, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { freePorts, holdfast, NodeGroup } from "../support/node-group.js";
+import type { ClusterStatus } from "../../src/admin/reports.ts";
+import type { UndoList } from "../../src/admin/undo.ts";
+import { clusterDefaults } from "../../src/cluster/cluster-defaults.ts";
+import { runProgram } from "../../src/cluster/engines/kafka.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { read } from "../house/source.ts";
+import { makeTopic, until, untilServing, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { freePorts, holdfast, NodeGroup } from "../support/node-group.ts";
 
 const UNSHARE = ["unshare", "--user", "--map-root-user", "--mount"];
 /** Runs `serve --config DIRECTORY.properties` with a copy of that directory on a file system of 64 MiB. */

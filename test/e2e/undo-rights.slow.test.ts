@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { onGroup, onTopic } from "../../src/admin/access/rights.js";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { until } from "../support/cluster.js";
-import { CommandTarget, targetProperties } from "../support/command-target.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
+import { onGroup, onTopic } from "../../src/admin/access/rights.ts";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { until } from "../support/cluster.ts";
+import { CommandTarget, targetProperties } from "../support/command-target.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
 
 test("an undo needs exactly its documented rights, and is audited", async (context) => {
   const { brokers, controllers } = await freePorts(1);

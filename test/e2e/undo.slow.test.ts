@@ -3,13 +3,13 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import type { UndoList, UndoResult } from "../../src/admin/undo.js";
-import type { CopyList } from "../../src/admin/undo-reports.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, restartStopped, startCluster, until, untilServing } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { unlessAllVariants } from "../support/variants.js";
+import type { UndoList, UndoResult } from "../../src/admin/undo.ts";
+import type { CopyList } from "../../src/admin/undo-reports.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { makeTopic, restartStopped, startCluster, until, untilServing } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 // Makes each mistake on broker processes while a transactional producer writes, and undoes it with the command.
 

@@ -7,11 +7,11 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, type TestContext, test } from "node:test";
-import { choosePorts } from "../../src/cluster/port-plan.js";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN, type Running } from "../support/main-process.js";
-import { type TinyDisk, tinyDisk } from "../support/tiny-disk.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { choosePorts } from "../../src/cluster/port-plan.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN, type Running } from "../support/main-process.ts";
+import { type TinyDisk, tinyDisk } from "../support/tiny-disk.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 // Tests what `holdfast up` does when its brokers exit, and how it reports the reason.
 

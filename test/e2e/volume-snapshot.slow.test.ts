@@ -3,9 +3,9 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { engine } from "../support/cluster.js";
-import { DamagedNodes, NODES } from "../support/damaged-nodes.js";
-import { repositoryRoot } from "../support/repository.js";
+import { engine } from "../support/cluster.ts";
+import { DamagedNodes, NODES } from "../support/damaged-nodes.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 const skip = (engine !== "holdfast" || process.platform !== "linux") && "needs Holdfast's brokers and GNU cp";
 const guide = readFileSync(join(repositoryRoot(), "docs/guide/backup.md"), "utf8");

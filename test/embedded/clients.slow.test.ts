@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
-import type { ClientsReport } from "../../src/admin/clients/client-reports.js";
-import { Holdfast } from "../../src/embedded/holdfast.js";
-import { until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
+import type { ClientsReport } from "../../src/admin/clients/client-reports.ts";
+import { Holdfast } from "../../src/embedded/holdfast.ts";
+import { until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
 
 let cluster: Holdfast;
 let cli: CommandLine;

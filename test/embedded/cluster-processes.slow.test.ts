@@ -1,3 +1,3 @@
-import { clusterTests } from "../support/embedded-cluster.js";
+import { clusterTests } from "../support/embedded-cluster.ts";
 
 clusterTests("processes");

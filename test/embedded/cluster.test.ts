@@ -3,12 +3,12 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { Holdfast } from "../../src/index.js";
-import { until } from "../support/cluster.js";
-import { clusterTests, consume, produce } from "../support/embedded-cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { Holdfast } from "../../src/index.ts";
+import { until } from "../support/cluster.ts";
+import { clusterTests, consume, produce } from "../support/embedded-cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 clusterTests("in-process");
 

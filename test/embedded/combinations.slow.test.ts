@@ -5,7 +5,7 @@ import {
   type Libraries,
   librariesSkipReason,
   openLibraries,
-} from "./combinations/clients/libraries.js";
+} from "./combinations/clients/libraries.ts";
 import {
   formatSequence,
   type Outcome,
@@ -13,8 +13,8 @@ import {
   runSequence,
   type Sequence,
   sequenceFromSeed,
-} from "./combinations/sequence.js";
-import { shrink } from "./combinations/shrink.js";
+} from "./combinations/sequence.ts";
+import { shrink } from "./combinations/shrink.ts";
 
 // Runs sequences of the embedded API's calls while real clients are connected, and compares what
 // they see with a model. HOLDFAST_COMBINATIONS=100 runs the seeds 1 to 100, and =20-30 runs that
@@ -42,7 +42,7 @@ function parseSeeds(range: string): number[] {
 }
 
 function commandFor(isSecure: boolean, steps: readonly string[]): string {
-  return `HOLDFAST_COMBINATION="${formatSequence(isSecure, steps)}" node dist/test/embedded/combinations.slow.test.js`;
+  return `HOLDFAST_COMBINATION="${formatSequence(isSecure, steps)}" node test/embedded/combinations.slow.test.ts`;
 }
 
 describe("clients see what the model predicts in combinations of features", { skip: librariesSkipReason() }, () => {

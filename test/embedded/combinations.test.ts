@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { filesBelow, read } from "../house/source.js";
-import { shrink } from "./combinations/shrink.js";
+import { filesBelow, read } from "../house/source.ts";
+import { shrink } from "./combinations/shrink.ts";
 
 /** Methods that no step of combinations.slow.test.ts has to call, with the reason. */
 const LEFT_OUT: Readonly<Record<string, string>> = {

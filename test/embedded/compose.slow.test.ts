@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { freePorts } from "../support/node-group.js";
+import { Holdfast } from "../../src/index.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { freePorts } from "../support/node-group.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-compose-"));
 after(() => rmSync(folder, { recursive: true }));

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { reservePort } from "../../src/chaos/local-sockets.js";
-import { freePorts } from "../../src/cluster/port-blocks.js";
-import { ConnectedCluster } from "../../src/embedded/connected-cluster.js";
-import { METHODS, ROOT_METHODS } from "../../src/embedded/control/methods.js";
-import { ControlSession } from "../../src/embedded/control/session.js";
-import { Holdfast } from "../../src/embedded/holdfast.js";
-import { read } from "../house/source.js";
+import { reservePort } from "../../src/chaos/local-sockets.ts";
+import { freePorts } from "../../src/cluster/port-blocks.ts";
+import { ConnectedCluster } from "../../src/embedded/connected-cluster.ts";
+import { METHODS, ROOT_METHODS } from "../../src/embedded/control/methods.ts";
+import { ControlSession } from "../../src/embedded/control/session.ts";
+import { Holdfast } from "../../src/embedded/holdfast.ts";
+import { read } from "../house/source.ts";
 
 /** Returns a session, and functions that send a line or a request and return the response. */
 function open() {

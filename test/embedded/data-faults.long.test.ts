@@ -3,8 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { dataFaultTests, produceEach, restartAll, valuesOf } from "../support/embedded-data-faults.js";
+import { Holdfast } from "../../src/index.ts";
+import { dataFaultTests, produceEach, restartAll, valuesOf } from "../support/embedded-data-faults.ts";
 
 dataFaultTests("processes");
 

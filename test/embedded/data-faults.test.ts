@@ -1,3 +1,3 @@
-import { dataFaultTests } from "../support/embedded-data-faults.js";
+import { dataFaultTests } from "../support/embedded-data-faults.ts";
 
 dataFaultTests("in-process");

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { Holdfast } from "../../src/index.js";
-import { callAs, type SecuredAddress, type Token, withToken } from "../support/delegation-tokens.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { Holdfast } from "../../src/index.ts";
+import { callAs, type SecuredAddress, type Token, withToken } from "../support/delegation-tokens.ts";
 
 let cluster: Holdfast;
 let root: SecuredAddress;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { CommandLine } from "../support/command-line.js";
-import { produce } from "../support/embedded-cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import type { Outcome, Running } from "../support/main-process.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { CommandLine } from "../support/command-line.ts";
+import { produce } from "../support/embedded-cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import type { Outcome, Running } from "../support/main-process.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 const WAITING = [process.execPath, "-e", "console.log(process.env.KAFKA_BROKERS); setInterval(() => {}, 1000);"];
 

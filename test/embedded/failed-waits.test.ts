@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { ControlSession } from "../../src/embedded/control/session.js";
-import { adviseAfterMove } from "../../src/embedded/waiting/explanation.js";
-import { withTimeLeft } from "../../src/embedded/waiting/test-time.js";
-import { Holdfast } from "../../src/index.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { ControlSession } from "../../src/embedded/control/session.ts";
+import { adviseAfterMove } from "../../src/embedded/waiting/explanation.ts";
+import { withTimeLeft } from "../../src/embedded/waiting/test-time.ts";
+import { Holdfast } from "../../src/index.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 function messageOf(failing: Promise<unknown>): Promise<string> {
   return failing.then(

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, type TestContext, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { ControlSession } from "../../src/embedded/control/session.js";
-import { Holdfast } from "../../src/embedded/holdfast.js";
-import { until } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { ControlSession } from "../../src/embedded/control/session.ts";
+import { Holdfast } from "../../src/embedded/holdfast.ts";
+import { until } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 const WAIT_MS = 60_000;
 

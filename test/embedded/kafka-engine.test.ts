@@ -3,9 +3,9 @@ import { chmod, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { Holdfast, HoldfastError } from "../../src/index.js";
-import { CommandLine } from "../support/command-line.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { Holdfast, HoldfastError } from "../../src/index.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 // Tests the errors that `engine: "kafka"` and `up --engine kafka` report if a prerequisite for
 // Apache Kafka is missing. A script acts as Java, so Java need not be installed. For tests that

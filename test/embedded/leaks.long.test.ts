@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 
-import { userName } from "../../src/cluster/data-directory.js";
-import { Holdfast } from "../../src/index.js";
-import { until } from "../support/cluster.js";
+import { userName } from "../../src/cluster/data-directory.ts";
+import { Holdfast } from "../../src/index.ts";
+import { until } from "../support/cluster.ts";
 
-const INDEX = new URL("../../src/index.js", import.meta.url).href;
+const INDEX = new URL("../../src/index.ts", import.meta.url).href;
 
 /**
  * Maximum heap growth after 45 clusters. The log buffers of their 135 brokers alone take many times

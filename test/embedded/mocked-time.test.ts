@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { consume, produce } from "../support/embedded-cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { Holdfast } from "../../src/index.ts";
+import { consume, produce } from "../support/embedded-cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 test("a cluster works normally from startup through failover to shutdown while timers are mocked", async (context) => {
   const cluster = await Holdfast.start({ topics: ["orders:1:3"] });

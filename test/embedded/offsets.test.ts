@@ -3,13 +3,13 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
-import { Admin } from "../../src/admin/admin.js";
-import { fetchProgress, sumLags } from "../../src/admin/groups/group-lags.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
-import { planDeletion } from "../../src/admin/records/delete-records.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { Holdfast } from "../../src/index.js";
-import { repositoryRoot } from "../support/repository.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { fetchProgress, sumLags } from "../../src/admin/groups/group-lags.ts";
+import { callCoordinator } from "../../src/admin/groups/groups.ts";
+import { planDeletion } from "../../src/admin/records/delete-records.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { Holdfast } from "../../src/index.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 // Tests the offsets at which calls and commands begin and end.
 

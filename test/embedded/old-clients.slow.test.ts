@@ -4,13 +4,13 @@ import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { Admin } from "../../src/admin/admin.js";
-import { reportApplications } from "../../src/admin/applications/applications.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { Holdfast } from "../../src/index.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { OLD_CLIENT_PROGRAM, sendOldRequest } from "../support/old-client.js";
-import { repositoryRoot } from "../support/repository.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { reportApplications } from "../../src/admin/applications/applications.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { Holdfast } from "../../src/index.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { OLD_CLIENT_PROGRAM, sendOldRequest } from "../support/old-client.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 const ADVICE = /Upgrade the client, or set its protocol version to Kafka 2\.1 or later/;
 

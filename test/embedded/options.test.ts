@@ -4,14 +4,14 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { saveClusterState } from "../../src/cluster/data-directory.js";
+import { saveClusterState } from "../../src/cluster/data-directory.ts";
 import {
   type ClusterOptions,
   type FaultSpec,
   Holdfast,
   HoldfastError,
   type HoldfastErrorCode,
-} from "../../src/index.js";
+} from "../../src/index.ts";
 
 /** Invalid options, each with a pattern that the error message must match. */
 const INVALID_OPTIONS: readonly [unknown, RegExp][] = [

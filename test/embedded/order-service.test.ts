@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, test } from "node:test";
 import type kafkajs from "kafkajs";
-import { Holdfast, type Snapshot, type TopicRecord } from "../../src/index.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { Holdfast, type Snapshot, type TopicRecord } from "../../src/index.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 // Shows how a team tests its service with the embedded API. The test produces records without a
 // Kafka client, skips time, and asks why a record is missing.

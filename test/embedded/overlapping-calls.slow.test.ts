@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { Holdfast, type Snapshot } from "../../src/index.js";
-import { sample } from "../support/variants.js";
+import { Holdfast, type Snapshot } from "../../src/index.ts";
+import { sample } from "../support/variants.ts";
 
 const RESTORED = { code: "FAILED", message: /^The cluster was restored during the call\./ };
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { CommandLine } from "../support/command-line.js";
-import { layoutOf } from "../support/placement.js";
+import { Holdfast } from "../../src/index.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { layoutOf } from "../support/placement.ts";
 
 const topics = ["orders:3", "invoices"];
 let cli: CommandLine;

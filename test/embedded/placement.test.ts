@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { type ClusterOptions, Holdfast, type HoldfastError, type KillLeaderOptions } from "../../src/index.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { layoutOf } from "../support/placement.js";
+import { type ClusterOptions, Holdfast, type HoldfastError, type KillLeaderOptions } from "../../src/index.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { layoutOf } from "../support/placement.ts";
 
 const BILLING = { group: "billing" };
 const PAYMENTS = { transactionalId: "payments" };

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { delimiter, join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { root } from "../house/source.js";
-import { Project } from "../support/project.js";
-import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { root } from "../house/source.ts";
+import { Project } from "../support/project.ts";
+import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 const skip = pythonSkipReason() || unlessOnWindows("programs as shell scripts");
 

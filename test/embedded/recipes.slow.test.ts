@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { read, root } from "../house/source.js";
+import { read, root } from "../house/source.ts";
 
 const recipes = ["recipes", "snapshots", "time", "placement"].flatMap((page) => [
   ...read(`docs/guide/${page}.md`).matchAll(/^## (.*)\n(?:(?!^## )[\s\S])*?```ts\n([\s\S]*?)```/gm),

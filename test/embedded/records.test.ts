@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Holdfast, type TopicRecord } from "../../src/index.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { Holdfast, type TopicRecord } from "../../src/index.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 let cluster: Holdfast;
 

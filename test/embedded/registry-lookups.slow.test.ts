@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { toDescriptor } from "../../src/schemas/protobuf/descriptor-writer.js";
-import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.js";
-import { askRegistry } from "../support/registry-requests.js";
+import { Holdfast } from "../../src/index.ts";
+import { toDescriptor } from "../../src/schemas/protobuf/descriptor-writer.ts";
+import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.ts";
+import { askRegistry } from "../support/registry-requests.ts";
 
 const proto = (schema: string, more = {}) => ({ schemaType: "PROTOBUF", schema, ...more });
 const descriptor = (text: string): string => toDescriptor(new ProtoSchema(text, []));

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import kafkajs from "kafkajs";
-import { basicAuthorization } from "../../src/admin/client/service-address.js";
-import { subjectSegment } from "../../src/admin/registry/registry-http.js";
-import { Holdfast } from "../../src/index.js";
-import { askRegistry, ORDER_SCHEMA, type RequestOptions, registerSchema } from "../support/registry-requests.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
+import { basicAuthorization } from "../../src/admin/client/service-address.ts";
+import { subjectSegment } from "../../src/admin/registry/registry-http.ts";
+import { Holdfast } from "../../src/index.ts";
+import { askRegistry, ORDER_SCHEMA, type RequestOptions, registerSchema } from "../support/registry-requests.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
 
 const { CompressionTypes, Kafka, logLevel, Partitioners } = kafkajs;
 const ORDER = { schema: ORDER_SCHEMA };

@@ -3,18 +3,18 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordSender, type SenderOptions } from "../../src/admin/records/record-sender.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { Holdfast, type Snapshot } from "../../src/index.js";
-import { sendHeartbeat } from "../support/group-heartbeat.js";
-import { ScriptedConsumer } from "../support/scripted-consumer.js";
-import { listTopics } from "./combinations/steps/logins.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { callCoordinator } from "../../src/admin/groups/groups.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordSender, type SenderOptions } from "../../src/admin/records/record-sender.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { Holdfast, type Snapshot } from "../../src/index.ts";
+import { sendHeartbeat } from "../support/group-heartbeat.ts";
+import { ScriptedConsumer } from "../support/scripted-consumer.ts";
+import { listTopics } from "./combinations/steps/logins.ts";
 
 // One small test for each fault that combinations.slow.test.ts has found.
 

@@ -1,3 +1,3 @@
-import { loginTests } from "../support/embedded-logins.js";
+import { loginTests } from "../support/embedded-logins.ts";
 
 loginTests("processes");

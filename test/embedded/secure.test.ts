@@ -3,11 +3,11 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { formatProperties } from "../../src/core/config/properties.js";
-import * as jest from "../../src/embedded/jest.js";
-import * as vitest from "../../src/embedded/vitest.js";
-import { type ClusterOptions, Holdfast, HoldfastError } from "../../src/index.js";
-import { kafkaJsWith, loginTests, topicsOf } from "../support/embedded-logins.js";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import * as jest from "../../src/embedded/jest.ts";
+import * as vitest from "../../src/embedded/vitest.ts";
+import { type ClusterOptions, Holdfast, HoldfastError } from "../../src/index.ts";
+import { kafkaJsWith, loginTests, topicsOf } from "../support/embedded-logins.ts";
 
 loginTests("in-process");
 

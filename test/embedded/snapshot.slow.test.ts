@@ -3,15 +3,15 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { retry } from "../../src/admin/groups/groups.js";
-import { writeSnapshotFile } from "../../src/cluster/snapshots/snapshot-file.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { unwrapSnapshot } from "../../src/embedded/snapshot.js";
-import { Holdfast, type Snapshot } from "../../src/index.js";
-import { consume, produce } from "../support/embedded-cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
-import { unlessOnWindows } from "../support/windows.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { retry } from "../../src/admin/groups/groups.ts";
+import { writeSnapshotFile } from "../../src/cluster/snapshots/snapshot-file.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { unwrapSnapshot } from "../../src/embedded/snapshot.ts";
+import { Holdfast, type Snapshot } from "../../src/index.ts";
+import { consume, produce } from "../support/embedded-cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
+import { unlessOnWindows } from "../support/windows.ts";
 
 const MONTH_MS = 30 * 86_400_000;
 

@@ -3,8 +3,8 @@
 
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { Holdfast } from "../../src/index.js";
-import { block } from "../../src/runtime/time/block.js";
+import { Holdfast } from "../../src/index.ts";
+import { block } from "../../src/runtime/time/block.ts";
 
 /** Longer than the response timeouts of the calls, and than the time after which a silent broker is fenced. */
 const STALL_MS = 2_500;

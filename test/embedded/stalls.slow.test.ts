@@ -3,12 +3,12 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { describe, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { afterAwakeMs } from "../../src/runtime/time/awake-time.js";
-import { block } from "../../src/runtime/time/block.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { afterAwakeMs } from "../../src/runtime/time/awake-time.ts";
+import { block } from "../../src/runtime/time/block.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 async function runStalled(way: "block" | "suspend"): Promise<void> {
-  const child = fork(new URL("./stalled-calls.js", import.meta.url), [way], { silent: true, execArgv: [] });
+  const child = fork(new URL("./stalled-calls.ts", import.meta.url), [way], { silent: true, execArgv: [] });
   let errors = "";
   child.stderr?.on("data", (chunk) => (errors += String(chunk)));
   child.on("message", async (ms: number) => {

@@ -6,20 +6,20 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import kafkajs, { type KafkaConfig } from "kafkajs";
-import { reservePort } from "../../src/chaos/local-sockets.js";
-import { freePorts } from "../../src/cluster/port-blocks.js";
-import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
-import { imageDefaults } from "../../src/embedded/switching/kafka-defaults.js";
+import { reservePort } from "../../src/chaos/local-sockets.ts";
+import { freePorts } from "../../src/cluster/port-blocks.ts";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.ts";
+import { imageDefaults } from "../../src/embedded/switching/kafka-defaults.ts";
 import {
   GenericContainer,
   KafkaContainer,
   Network,
   RedpandaContainer,
-} from "../../src/embedded/switching/testcontainers.js";
-import { withTimeLeft } from "../../src/embedded/waiting/test-time.js";
-import { Holdfast, HoldfastError } from "../../src/index.js";
-import { consume } from "../support/embedded-cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+} from "../../src/embedded/switching/testcontainers.ts";
+import { withTimeLeft } from "../../src/embedded/waiting/test-time.ts";
+import { Holdfast, HoldfastError } from "../../src/index.ts";
+import { consume } from "../support/embedded-cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 test("KafkaContainer is one broker with the container's variables", async (context) => {
   const container = await new KafkaContainer("confluentinc/cp-kafka:7.8.0")
@@ -89,7 +89,7 @@ test("a process ends without stop(), and its broker with it", async (context) =>
   // Otherwise, another test's cluster can take the port as soon as this broker has ended.
   const port = await reservePort();
   context.after(() => freePorts([port]));
-  const module = new URL("../../src/embedded/switching/testcontainers.js", import.meta.url);
+  const module = new URL("../../src/embedded/switching/testcontainers.ts", import.meta.url);
   const program = `const { KafkaContainer } = await import("${module}");
     const container = await new KafkaContainer().withExposedPorts({ container: 9093, host: ${port} }).start();
     console.log(container.cluster.bootstrapServers);`;

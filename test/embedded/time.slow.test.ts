@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { reportTransactions } from "../../src/admin/transaction-report.js";
-import { olderThanMaxTimeout, openTransactions } from "../../src/admin/transactions.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { Holdfast } from "../../src/index.js";
-import { until } from "../support/cluster.js";
-import { produce } from "../support/embedded-cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { reportTransactions } from "../../src/admin/transaction-report.ts";
+import { olderThanMaxTimeout, openTransactions } from "../../src/admin/transactions.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { Holdfast } from "../../src/index.ts";
+import { until } from "../support/cluster.ts";
+import { produce } from "../support/embedded-cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 /**
  * Event kinds that must not occur when time is skipped, because they indicate that brokers or group

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { type ApiName, Holdfast } from "../../src/index.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { type ApiName, Holdfast } from "../../src/index.ts";
 
 const NAMES = ["chosen", "spared"];
 const { NONE, KAFKA_STORAGE_ERROR: INJECTED, FETCH_SESSION_ID_NOT_FOUND } = ErrorCode;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { root } from "../house/source.js";
+import { root } from "../house/source.ts";
 
 const MISTAKES = [
   ["option", "await Holdfast.start({ brokres: 1 });", /Unknown option `brokres`/],

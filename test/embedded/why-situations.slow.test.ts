@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { Explanation } from "../../src/admin/reports.js";
-import { createTopic, deleteTopics } from "../../src/admin/topics/topics.js";
-import { why } from "../../src/admin/why/why.js";
-import { brokerAddresses } from "../../src/console/server/target.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { PROTOCOLS, type Protocol, ScriptedConsumer } from "../support/scripted-consumer.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
-import { sampleSize } from "../support/variants.js";
-import { RECORD, SITUATIONS, type Stage, type Truth } from "../support/why-situations.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { Explanation } from "../../src/admin/reports.ts";
+import { createTopic, deleteTopics } from "../../src/admin/topics/topics.ts";
+import { why } from "../../src/admin/why/why.ts";
+import { brokerAddresses } from "../../src/console/server/target.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { PROTOCOLS, type Protocol, ScriptedConsumer } from "../support/scripted-consumer.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
+import { sampleSize } from "../support/variants.ts";
+import { RECORD, SITUATIONS, type Stage, type Truth } from "../support/why-situations.ts";
 
 const WATCH_MS = 500;
 /** Every ten consecutive seeds cover each protocol on a quiet and on a busy topic. */

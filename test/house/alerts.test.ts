@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CAUSE_NAMES, CAUSES } from "../../src/core/server/health/findings.js";
-import { read } from "./source.js";
+import { CAUSE_NAMES, CAUSES } from "../../src/core/server/health/findings.ts";
+import { read } from "./source.ts";
 
 const rules = read("deploy/alerts.yml")
   .split("- alert: ")

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { banner } from "../../src/cli/launch/banner.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { read } from "./source.js";
+import { banner } from "../../src/cli/launch/banner.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { read } from "./source.ts";
 
 test("the getting-started guide shows the banner as printed on a terminal", () => {
   const host = "127.0.0.1";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { codeOnly, filesBelow, read } from "./source.js";
+import { codeOnly, filesBelow, read } from "./source.ts";
 
 const files = filesBelow("test/browser", /\.ts$/);
 
@@ -36,7 +36,7 @@ test("every test file that opens pages fails the test during which a page has an
   const unchecked = files.filter(
     (path) =>
       path.endsWith(".test.ts") &&
-      read(path).includes('"./browser.js"') &&
+      read(path).includes('"./browser.ts"') &&
       !/^checkPagesAfterEachTest\(\);$/m.test(read(path)),
   );
   assert.deepEqual(unchecked, []);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
-import { root } from "./source.js";
+import { root } from "./source.ts";
 
 export const script = (name: string) => pathToFileURL(join(root, "scripts", name)).href;
 export const skip = process.platform !== "linux" && "the scripts in .ci/ need Linux";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { posix } from "node:path";
 import { test } from "node:test";
-import { filesBelow, importsOf, read } from "./source.js";
+import { filesBelow, importsOf, read } from "./source.ts";
 
 const FOLDERS = ["engine", "parts", "lessons", "stage", "breakdown", "tab", "flow"];
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FIRST_SCENE, OPENING, PATH, STOPS, type Stop } from "../../src/learn/chapters/path.js";
-import { WAYS, type Way } from "../../src/learn/chapters/ways.js";
-import { filesBelow, read } from "./source.js";
+import { FIRST_SCENE, OPENING, PATH, STOPS, type Stop } from "../../src/learn/chapters/path.ts";
+import { WAYS, type Way } from "../../src/learn/chapters/ways.ts";
+import { filesBelow, read } from "./source.ts";
 
 const CONSOLE = "http://127.0.0.1:9080/";
 const GUIDE = "docs/guide/lessons.md";

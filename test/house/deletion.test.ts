@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DELETION_RULES } from "../../src/core/storage/deletion/records.js";
-import { codeOnly, filesBelow, read } from "./source.js";
+import { DELETION_RULES } from "../../src/core/storage/deletion/records.ts";
+import { codeOnly, filesBelow, read } from "./source.ts";
 
 const page = read("docs/development/deletion.md");
 const sources = filesBelow("src", /\.ts$/).filter((path) => !/\.test\.|\/testing\/|^src\/sim\//.test(path));

@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { programFor } from "../../src/cli/program.js";
-import { anchorsOf, filesBelow, read, root } from "./source.js";
+import { programFor } from "../../src/cli/program.ts";
+import { anchorsOf, filesBelow, read, root } from "./source.ts";
 
 const documents = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", ...filesBelow("docs", /\.md$/)];
 

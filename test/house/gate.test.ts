@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { listed, repository, script, skip } from "./ci-fixture.js";
-import { read } from "./source.js";
+import { listed, repository, script, skip } from "./ci-fixture.ts";
+import { read } from "./source.ts";
 
 const { GATE_STAGES, SUITES } = await import(script("suites.mjs"));
 const stages: string[] = GATE_STAGES;
@@ -43,7 +43,7 @@ test("without arguments, the gate runs every step once, and all stages in one qu
   const { status, stdout, commands } = gate(context)();
   assert.deepEqual(commands, [
     "node scripts/run.mjs prepare",
-    `node dist/test/support/download-tools.js ${stages.join(" ")}`,
+    `node test/support/download-tools.ts ${stages.join(" ")}`,
     "npx --no-install biome ci --error-on-warnings",
     ".ci/lint",
     "npm test --silent --",

@@ -3,15 +3,15 @@ import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 
 test("the simulator's judge imports the wire format, but nothing that brokers or their checkers decide", () => {
-  const folder = new URL("../../../src/sim/judge/", import.meta.url);
+  const folder = new URL("../../src/sim/judge/", import.meta.url);
   const imports = readdirSync(folder).flatMap(
     (name) => readFileSync(new URL(name, folder), "utf8").match(/(?<=from ")\.\.\/[^"]+/g) ?? [],
   );
   assert.deepEqual([...new Set(imports)].sort(), [
-    "../../core/base/bytes.js",
-    "../../core/protocol/apis.js",
-    "../../core/protocol/errors.js",
-    "../checkers/violation.js",
-    "../workload/records.js",
+    "../../core/base/bytes.ts",
+    "../../core/protocol/apis.ts",
+    "../../core/protocol/errors.ts",
+    "../checkers/violation.ts",
+    "../workload/records.ts",
   ]);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { posix } from "node:path";
 import { test } from "node:test";
-import { codeOnly, filesBelow, importsOf, read, staticImportsOf } from "./source.js";
+import { codeOnly, filesBelow, importsOf, read, staticImportsOf, withoutTypeImports } from "./source.ts";
 
 /**
  * The layers of the source code, in order. Each layer is a folder. A file may only import from its
@@ -73,7 +73,7 @@ test("files import only from their own layer and earlier layers", () => {
       if (!resolved.startsWith("src/")) wrong.push(`${path} leaves src: ${target}`);
       else if (COURSE_IMPORTERS.includes(path) && layerOf(resolved) === "learn") continue;
       else if (path === CHAOS_IMPORTER && layerOf(resolved) === "chaos") continue;
-      else if (resolved === "src/index.js" || LAYERS.indexOf(layerOf(resolved)) > own)
+      else if (resolved === "src/index.ts" || LAYERS.indexOf(layerOf(resolved)) > own)
         wrong.push(`${path} imports ${resolved}`);
     }
   }
@@ -92,20 +92,18 @@ test("only two files of the console import the course", () => {
 
 /**
  * The server's folders, in order. The node combines the folders before it, and recovery works on the
- * files of a stopped node. The test checks compiled files, because type imports are unrestricted.
+ * files of a stopped node. Type imports are unrestricted.
  */
 const SERVER = ["front", "broker", "controller", "handlers", "node", "recovery"];
 
 test("each server folder imports only from earlier folders", () => {
   const wrong: string[] = [];
   const folderIndex = (path: string): number =>
-    SERVER.indexOf(path.split("/").length > 5 ? path.split("/")[4] : "node");
-  for (const path of filesBelow("dist/src/core/server", /\.js$/).filter(
-    (each) => !/\.test(\.support)?\.js$/.test(each),
-  )) {
-    for (const target of importsOf(read(path))) {
+    SERVER.indexOf(path.split("/").length > 4 ? path.split("/")[3] : "node");
+  for (const path of filesBelow("src/core/server", /\.ts$/).filter((each) => !/\.test(\.support)?\.ts$/.test(each))) {
+    for (const target of importsOf(withoutTypeImports(read(path)))) {
       const resolved = posix.join(posix.dirname(path), target);
-      if (!resolved.startsWith("dist/src/core/server/")) continue;
+      if (!resolved.startsWith("src/core/server/")) continue;
       if (folderIndex(resolved) > folderIndex(path)) wrong.push(`${path} imports ${resolved}`);
     }
   }
@@ -122,7 +120,7 @@ test("the console, the commands and the embedded API access a cluster through sr
     (path) =>
       outerLayers.has(layerOf(path)) &&
       !sendsNoRequests.test(path) &&
-      importsOf(read(path)).some((target) => /protocol\/(apis|messages\/.*)\.js$/.test(target)),
+      importsOf(read(path)).some((target) => /protocol\/(apis|messages\/.*)\.ts$/.test(target)),
   );
   assert.deepEqual(wrong, []);
 });
@@ -175,16 +173,19 @@ test("src/admin imports exactly the listed files from the broker's inside", () =
     .filter((path) => layerOf(path) === "admin")
     .flatMap((path) => importsOf(read(path)).map((target) => posix.join(posix.dirname(path), target)))
     .filter((path) => inside.includes(layerOf(path)))
-    .map((path) => path.slice("src/core/".length, -".js".length));
+    .map((path) => path.slice("src/core/".length, -".ts".length));
   assert.deepEqual([...new Set(imported)].sort(), SHARED_WITH_ADMIN);
 });
 
-// With circular imports, a module can run before one of its dependencies has been initialized. The
-// test checks compiled files, because type imports do not cause this problem.
+// With circular imports, a module can run before one of its dependencies has been initialized. Type
+// imports do not cause this problem.
 test("there are no circular imports", () => {
-  const files = filesBelow("dist/src", /\.js$/).filter((path) => !/\.test(\.support)?\.js$/.test(path));
+  const files = filesBelow("src", /\.ts$/).filter((path) => !/\.test(\.support)?\.ts$/.test(path));
   const remaining = new Map(
-    files.map((path) => [path, staticImportsOf(read(path)).map((target) => posix.join(posix.dirname(path), target))]),
+    files.map((path) => [
+      path,
+      staticImportsOf(withoutTypeImports(read(path))).map((target) => posix.join(posix.dirname(path), target)),
+    ]),
   );
   // Remove files that import no remaining file, because they cannot be part of a cycle.
   for (let before = -1; before !== remaining.size;) {

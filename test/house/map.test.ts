@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { INVARIANTS } from "../../src/sim/checkers/invariants.js";
-import { filesBelow, read } from "./source.js";
+import { INVARIANTS } from "../../src/sim/checkers/invariants.ts";
+import { filesBelow, read } from "./source.ts";
 
 const PAGE = read("docs/development/replication.md").replace(/\s+/g, " ");
 

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { root } from "./source.js";
+import { root } from "./source.ts";
 
 const { NAMES, renamedFiles } = await import(pathToFileURL(join(root, "scripts", "release", "names.mjs")).href);
 const skip = !existsSync(join(root, ".git")) && "the script asks git for the files";

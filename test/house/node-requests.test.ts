@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { API_RULES } from "../../src/core/security/authorizer-rules.js";
-import { PRIVATE_OPERATIONS } from "../../src/core/server/handlers/private-operations.js";
-import { codeOnly, filesBelow, read } from "./source.js";
+import { API_RULES } from "../../src/core/security/authorizer-rules.ts";
+import { PRIVATE_OPERATIONS } from "../../src/core/server/handlers/private-operations.ts";
+import { codeOnly, filesBelow, read } from "./source.ts";
 
 const TABLE = "docs/decisions/0091-stamp-requests-between-nodes.md";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { filesBelow, read } from "./source.js";
+import { filesBelow, read } from "./source.ts";
 
 test("docs/development/storage.md lists Holdfast's own files (if not, run `node scripts/own-files.mjs`)", async () => {
-  const { storageDocument } = await import(new URL("../../../scripts/own-files.mjs", import.meta.url).href);
+  const { storageDocument } = await import(new URL("../../scripts/own-files.mjs", import.meta.url).href);
   assert.equal(read("docs/development/storage.md"), await storageDocument());
 });
 

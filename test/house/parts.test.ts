@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parse } from "yaml";
-import { repository, script, skip } from "./ci-fixture.js";
-import { filesBelow, read } from "./source.js";
+import { repository, script, skip } from "./ci-fixture.ts";
+import { filesBelow, read } from "./source.ts";
 
 const { SUITES, ownerOf } = await import(script("suites.mjs"));
 const { hasVariants, isNamed } = await import(script("test-plan.mjs"));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { anchorsOf, filesBelow, read, root } from "./source.js";
+import { anchorsOf, filesBelow, read, root } from "./source.ts";
 
 /** The guides that the last release names. Its installed alerts, units and programs still link to them. */
 const GUIDES = `backup chaos concepts containers control crashes disaster-recovery kubernetes placement runbook s3

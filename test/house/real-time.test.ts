@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { codeOnly, filesBelow, read } from "./source.js";
+import { codeOnly, filesBelow, read } from "./source.ts";
 
 /** Folders whose code can run within a user's test process. Commands run in their own process. */
 const FOLDERS = [
@@ -23,7 +23,7 @@ test("code that can run within a user's tests uses the timers and clocks of src/
     if (/\.test(\.support)?\.ts$/.test(path) || path === "src/runtime/time/real-time.ts") continue;
     const text = read(path);
     const code = codeOnly(text);
-    const imported = /import \{([^}]*)\} from "[./a-z]*\/real-time\.js"/.exec(text)?.[1] ?? "";
+    const imported = /import \{([^}]*)\} from "[./a-z]*\/real-time\.ts"/.exec(text)?.[1] ?? "";
     const importedNames = new Set(imported.split(",").map((name) => name.trim()));
     for (const name of NAMES) {
       if (new RegExp(`(?<![\\w.])${name}\\b[(.]`).test(code) && !importedNames.has(name))

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { isAlive } from "../../src/cluster/process-identity.js";
-import { until } from "../support/cluster.js";
-import { root } from "./source.js";
+import { isAlive } from "../../src/cluster/process-identity.ts";
+import { until } from "../support/cluster.ts";
+import { root } from "./source.ts";
 
 const skip = process.platform === "linux" ? false : "processes of a run are found through /proc, which only Linux has";
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { read, root } from "./source.js";
+import { read, root } from "./source.ts";
 
 test("an installation that lacks a package counts as incomplete", async (context) => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-install-"));

@@ -5,10 +5,10 @@ import {
   configSections,
   groupDefinitions,
   topicDefinitions,
-} from "../../src/core/config/catalogue.js";
-import { findIgnoredReason } from "../../src/core/config/ignored-reasons.js";
-import { brokerSynonyms } from "../../src/core/config/synonyms.js";
-import { filesBelow, read } from "./source.js";
+} from "../../src/core/config/catalogue.ts";
+import { findIgnoredReason } from "../../src/core/config/ignored-reasons.ts";
+import { brokerSynonyms } from "../../src/core/config/synonyms.ts";
+import { filesBelow, read } from "./source.ts";
 
 /** Folders whose code runs in a broker's process. */
 const BROKER_FOLDERS =

@@ -1,18 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join, relative, sep } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join, relative, sep } from "node:path";
 
-/**
- * The repository's root: the nearest parent folder that contains both the package's package.json
- * and its sources.
- */
-export const root = findRoot(dirname(fileURLToPath(import.meta.url)));
-
-function findRoot(folder: string): string {
-  if (existsSync(join(folder, "package.json")) && existsSync(join(folder, "src"))) return folder;
-  const above = dirname(folder);
-  return above === folder ? process.cwd() : findRoot(above);
-}
+export const root: string = join(import.meta.dirname, "..", "..");
 
 /**
  * Returns the files below `folder` whose names match `pattern`. Paths are relative to the root and
@@ -55,6 +44,11 @@ export function staticImportsOf(text: string): string[] {
   for (const match of text.matchAll(/^\s*(?:import|export)\b[^;]*?\bfrom\s*"([^"]+)"/gm)) found.push(match[1]);
   for (const match of text.matchAll(/^\s*import\s*"([^"]+)"/gm)) found.push(match[1]);
   return found;
+}
+
+/** Returns the text without its imports and exports of types, which load nothing. */
+export function withoutTypeImports(text: string): string {
+  return text.replace(/^(?:import|export) type [^;=]*?\bfrom "[^"]+";|typeof import\("[^"]+"\)/gm, "");
 }
 
 /** Returns all imported modules, including those loaded lazily. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HEAP_PARTS } from "../../src/core/config/memory/budget.js";
-import { ENTRY_BYTES, STATE_KINDS, STATE_RULES } from "../../src/core/config/memory/state-kinds.js";
-import { read } from "./source.js";
+import { HEAP_PARTS } from "../../src/core/config/memory/budget.ts";
+import { ENTRY_BYTES, STATE_KINDS, STATE_RULES } from "../../src/core/config/memory/state-kinds.ts";
+import { read } from "./source.ts";
 
 /** Returns the cells of the table below a heading of the guide. */
 function rowsOf(heading: string): string[][] {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { posix } from "node:path";
 import { test } from "node:test";
-import { filesBelow, importsOf, read } from "./source.js";
+import { filesBelow, importsOf, read } from "./source.ts";
 
 const MAX_FOLDER_FILES = 30;
 const MAX_CYCLE_FILES = 5;
@@ -12,8 +12,8 @@ const sources = new Set(filesBelow("src", /\.tsx?$/).filter((path) => !path.incl
 function importedSources(path: string): string[] {
   return importsOf(read(path))
     .filter((target) => target.startsWith("."))
-    .map((target) => posix.join(posix.dirname(path), target).replace(/\.js$/, ""))
-    .flatMap((stem) => [stem, `${stem}.ts`, `${stem}.tsx`].filter((each) => sources.has(each)));
+    .map((target) => posix.join(posix.dirname(path), target))
+    .filter((each) => sources.has(each));
 }
 
 test(`no folder has more than ${MAX_FOLDER_FILES} source files, unless it has one for each API`, () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { listed, repository, script } from "./ci-fixture.js";
-import { filesBelow } from "./source.js";
+import { listed, repository, script } from "./ci-fixture.ts";
+import { filesBelow } from "./source.ts";
 
 const { SUITES, isLong, ownerOf, productsOf } = await import(script("suites.mjs"));
 const { changedPaths, pathsToFormat } = await import(script("changed-paths.mjs"));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { filesBelow, read } from "./source.js";
+import { filesBelow, read } from "./source.ts";
 
 const code = ["src", "test", "bench", "proof", "scripts", "examples", "bindings"].flatMap((folder) =>
   filesBelow(folder, /\.(ts|tsx|mjs|java|py|go|sh)$/),

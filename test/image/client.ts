@@ -1,6 +1,6 @@
 // A program that writes a record in a transaction, reads it in a group, and prints it. Its argument is a broker's address.
-import { consume } from "../support/embedded-cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { consume } from "../support/embedded-cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 const kafka = kafkaJs(process.argv[2]);
 const producer = kafka.producer({ transactionalId: "shop", idempotent: true, maxInFlightRequests: 1 });

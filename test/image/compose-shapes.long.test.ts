@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterEach, describe, test } from "node:test";
-import { toolSkipReason } from "../support/tools.js";
-import { sampleSize } from "../support/variants.js";
-import { SHAPES, type Shape } from "./compose-shapes.js";
-import { IMAGE, Podman, unlessPodman } from "./podman.js";
+import { toolSkipReason } from "../support/tools.ts";
+import { sampleSize } from "../support/variants.ts";
+import { SHAPES, type Shape } from "./compose-shapes.ts";
+import { IMAGE, Podman, unlessPodman } from "./podman.ts";
 
 describe("compose files for other images", { skip: unlessPodman || toolSkipReason("micromamba", "--version") }, () => {
   const podman = new Podman();

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { root } from "../package/newcomer.js";
-import { toolSkipReason } from "../support/tools.js";
-import { sampleSize } from "../support/variants.js";
-import { Podman, unlessPodman } from "./podman.js";
+import { root } from "../package/newcomer.ts";
+import { toolSkipReason } from "../support/tools.ts";
+import { sampleSize } from "../support/variants.ts";
+import { Podman, unlessPodman } from "./podman.ts";
 
 const SERVICES = ["kafka-1", "kafka-2", "kafka-3"];
 const containerOf = (service: string): string => `holdfast-${service}-1`;

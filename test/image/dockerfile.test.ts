@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { before, describe, test } from "node:test";
-import { root, run } from "../package/newcomer.js";
-import { IMAGE, Podman, unlessPodman } from "./podman.js";
+import { root, run } from "../package/newcomer.ts";
+import { IMAGE, Podman, unlessPodman } from "./podman.ts";
 
 const BUILT = "localhost/built:1";
 /** Like Node's slim image, the base has Debian's required packages and Node, but no git, Python or compiler. */

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterEach, describe, test } from "node:test";
-import { read } from "../house/source.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { buildImage, GUIDE, IMAGE, type Logged, Podman, READY, unlessPodman } from "./podman.js";
-import { REPLAYED_MODULES } from "./replayed-modules.js";
+import { read } from "../house/source.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { buildImage, GUIDE, IMAGE, type Logged, Podman, READY, unlessPodman } from "./podman.ts";
+import { REPLAYED_MODULES } from "./replayed-modules.ts";
 
 interface ContainerOptions {
   readonly variables?: Readonly<Record<string, string>>;

@@ -8,11 +8,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before } from "node:test";
 import { fileURLToPath } from "node:url";
-import { read } from "../house/source.js";
-import { shellExamplesOf } from "../package/guide-examples.js";
-import { root, run, skipReason } from "../package/newcomer.js";
-import { until } from "../support/cluster.js";
-import { condaPackage, toolSkipReason } from "../support/tools.js";
+import { read } from "../house/source.ts";
+import { shellExamplesOf } from "../package/guide-examples.ts";
+import { root, run, skipReason } from "../package/newcomer.ts";
+import { until } from "../support/cluster.ts";
+import { condaPackage, toolSkipReason } from "../support/tools.ts";
 
 /** Reason to skip tests of the image; false if they can run, or must because this is CI. */
 export const unlessPodman = (process.env.CI !== "true" && skipReason) || toolSkipReason("podman", "--version");
@@ -162,7 +162,7 @@ export class Podman {
 
   /** Asserts that a client outside the containers can use transactions and groups. */
   async assertServesClients(address: string): Promise<void> {
-    const client = fileURLToPath(new URL("client.js", import.meta.url));
+    const client = fileURLToPath(new URL("client.ts", import.meta.url));
     assert.match(await this.run([process.execPath, client, address]).output(), /^hello$/m);
   }
 }

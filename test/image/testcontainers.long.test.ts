@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import type { Server } from "node:net";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { root } from "../package/newcomer.js";
-import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.js";
+import { root } from "../package/newcomer.ts";
+import { javaCommand, mavenClassPath, unlessJava } from "../support/java-programs.ts";
 import {
   goProgram,
   npmPackage,
@@ -13,10 +13,10 @@ import {
   pythonPath,
   pythonSkipReason,
   toolSkipReason,
-} from "../support/tools.js";
-import { sample } from "../support/variants.js";
-import { IMAGE, Podman, unlessPodman } from "./podman.js";
-import { serveWholeCopies } from "./whole-copies.js";
+} from "../support/tools.ts";
+import { sample } from "../support/variants.ts";
+import { IMAGE, Podman, unlessPodman } from "./podman.ts";
+import { serveWholeCopies } from "./whole-copies.ts";
 
 const PROGRAMS = join(root, "test", "image", "testcontainers");
 /** The modules for Node and Python use KRaft only if the tag is that of a recent image of Confluent. */

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
-import { setPassword } from "../../src/admin/access/users.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { setPassword } from "../../src/admin/access/users.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
 import {
   type ClusterSecurity,
   clientPropertiesPath,
   clientSettings,
-} from "../../src/cluster/security/cluster-security.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { KafkaTools } from "../support/java.js";
+} from "../../src/cluster/security/cluster-security.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { KafkaTools } from "../support/java.ts";
 
 // Tests that users of a secured cluster can do only what the ACLs allow. The ACLs are managed with
 // Apache Kafka's tool and with `holdfast acl`.

@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { Admin } from "../../src/admin/admin.js";
-import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.js";
-import { adminCalls } from "../support/java.js";
-import { repositoryRoot } from "../support/repository.js";
-import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
-import { SHARE_PROPERTIES } from "../support/share-tests.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.ts";
+import { adminCalls } from "../support/java.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.ts";
+import { SHARE_PROPERTIES } from "../support/share-tests.ts";
 
 // admin-calls.txt has Apache Kafka's results. To record them again:
 // HOLDFAST_RECORD=true npm test -- test/interop/admin-calls.test.ts --engine kafka

@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { RESOURCE_TYPES } from "../../src/admin/configs.js";
-import { fetchRates } from "../../src/admin/reassignments/throttles.js";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { read } from "../house/source.js";
-import { engine, leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
-import { KafkaTools, kafkaTool } from "../support/java.js";
+import { RESOURCE_TYPES } from "../../src/admin/configs.ts";
+import { fetchRates } from "../../src/admin/reassignments/throttles.ts";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { read } from "../house/source.ts";
+import { engine, leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.ts";
+import { KafkaTools, kafkaTool } from "../support/java.ts";
 
 // Runs Apache Kafka's command-line tools. Their output must be the same as when they run against
 // Apache Kafka's brokers.

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { ZERO_UUID } from "../../src/core/base/uuid.js";
-import { type Acl, AclOperation, AclPattern, AclPermission, AclResource } from "../../src/core/metadata/acls.js";
-import { ConfigResource } from "../../src/core/metadata/image.js";
-import { type Api, Apis } from "../../src/core/protocol/apis.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { writeBatch } from "../../src/sim/workload/records.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { HostClient } from "../support/host-client.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { ZERO_UUID } from "../../src/core/base/uuid.ts";
+import { type Acl, AclOperation, AclPattern, AclPermission, AclResource } from "../../src/core/metadata/acls.ts";
+import { ConfigResource } from "../../src/core/metadata/image.ts";
+import { type Api, Apis } from "../../src/core/protocol/apis.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { writeBatch } from "../../src/sim/workload/records.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { HostClient } from "../support/host-client.ts";
 
 // Sends requests of all kinds from clients with random permissions. The responses must be the same
 // as Apache Kafka's. All clients are User:ANONYMOUS and differ only in their addresses.

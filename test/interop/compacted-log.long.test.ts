@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { commitOffsets, committedOffsets } from "../../src/admin/groups/groups.js";
-import { RecordReader } from "../../src/admin/records/record-reader.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { engine, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
-import { KafkaTools } from "../support/java.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { commitOffsets, committedOffsets } from "../../src/admin/groups/groups.ts";
+import { RecordReader } from "../../src/admin/records/record-reader.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { engine, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.ts";
+import { KafkaTools } from "../support/java.ts";
 
 // Tests that compacted topics keep the last record for each key, and that groups keep their
 // committed offsets after a restart. Apache Kafka's own reader must accept the files.

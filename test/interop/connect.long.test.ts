@@ -4,15 +4,15 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { ConnectClient } from "../../src/console/server/connect/connect-client.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { makeTopic, startCluster, until } from "../support/cluster.js";
-import type { ExchangeClient } from "../support/exchange-client.js";
-import { frameworkProgram } from "../support/java.js";
-import { freePorts } from "../support/node-group.js";
-import { allRecords, untilCommitted, WAIT_MS } from "../support/records.js";
-import { killEachInTurn } from "../support/rolling-kills.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { ConnectClient } from "../../src/console/server/connect/connect-client.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { makeTopic, startCluster, until } from "../support/cluster.ts";
+import type { ExchangeClient } from "../support/exchange-client.ts";
+import { frameworkProgram } from "../support/java.ts";
+import { freePorts } from "../support/node-group.ts";
+import { allRecords, untilCommitted, WAIT_MS } from "../support/records.ts";
+import { killEachInTurn } from "../support/rolling-kills.ts";
 
 // Runs a distributed Kafka Connect worker with `exactly.once.source.support=enabled` and Apache
 // Kafka's file source connector.

@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { javaClient, KafkaTools } from "../support/java.js";
-import { repositoryRoot } from "../support/repository.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { javaClient, KafkaTools } from "../support/java.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 // Tests that kafka-consumer-groups.sh prints the same output as it does against Apache Kafka's
 // brokers. consumer-groups-tool.txt contains the commands and their indented output, first for a

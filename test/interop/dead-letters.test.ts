@@ -6,19 +6,19 @@ import { spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
-import { RecordReader } from "../../src/admin/records/record-reader.js";
-import { kafkaJars } from "../../src/cluster/engines/kafka.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { makeTopic, startCluster, withAdmin } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { DeadLetterTopic } from "../support/dead-letters.js";
-import { frameworkJars, frameworkProgram } from "../support/java.js";
-import { javaCommand, mavenClassPath } from "../support/java-programs.js";
-import { freePorts } from "../support/node-group.js";
-import { WAIT_MS } from "../support/records.js";
-import { repositoryRoot } from "../support/repository.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { RecordReader } from "../../src/admin/records/record-reader.ts";
+import { kafkaJars } from "../../src/cluster/engines/kafka.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { makeTopic, startCluster, withAdmin } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { DeadLetterTopic } from "../support/dead-letters.ts";
+import { frameworkJars, frameworkProgram } from "../support/java.ts";
+import { javaCommand, mavenClassPath } from "../support/java-programs.ts";
+import { freePorts } from "../support/node-group.ts";
+import { WAIT_MS } from "../support/records.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 const FOLDER = join(repositoryRoot(), "test", "interop", "dead-letters");
 const skip = unlessAllVariants || (process.platform !== "linux" && "the kill hooks into socket writes on Linux");
@@ -174,7 +174,7 @@ async function checkResend(topic: string, error: RegExp): Promise<void> {
 
   const resend = ["dlq", "resend", dlt, "--all", ...options];
   await cli.run(resend, "", {
-    NODE_OPTIONS: `--import ${new URL("dead-letters/kill-after-batch.js", import.meta.url)}`,
+    NODE_OPTIONS: `--import ${new URL("dead-letters/kill-after-batch.ts", import.meta.url)}`,
   });
   await untilDead(COUNT + 1);
   assert.ok((await read(topic)).length < 2 * COUNT, "the command was killed halfway");

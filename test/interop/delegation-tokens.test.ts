@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { after, before, test } from "node:test";
-import { createAcl, describeAcls } from "../../src/admin/access/acls.js";
-import { describeUsers, setPassword } from "../../src/admin/access/users.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.js";
-import { Apis, type RequestOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { asUser, callAs, type SecuredAddress, type Token, withToken } from "../support/delegation-tokens.js";
+import { createAcl, describeAcls } from "../../src/admin/access/acls.ts";
+import { describeUsers, setPassword } from "../../src/admin/access/users.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.ts";
+import { Apis, type RequestOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { asUser, callAs, type SecuredAddress, type Token, withToken } from "../support/delegation-tokens.ts";
 
 // admin-calls.test.ts uses tokens with Java's client.
 

@@ -3,12 +3,12 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { Admin } from "../../src/admin/admin.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
-import { leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
+import { leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.ts";
 
 // Apache Kafka 4.3.1 gives the same answers: npm test -- test/interop/deleted-batches.test.ts --engine kafka
 // The simulator's check for duplicates allows for this case (see `PartitionChecker.forgottenBelow`).

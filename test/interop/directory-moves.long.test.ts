@@ -3,18 +3,18 @@ import { mkdtemp, readdir, readFile, realpath, rm, writeFile } from "node:fs/pro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { alterConfigs } from "../../src/admin/configs.js";
-import { setDirectoryMoveRate, startDirectoryMoves } from "../../src/admin/directory-moves.js";
-import { describeLogDirectories } from "../../src/admin/log-directories.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { KafkaTools } from "../support/java.js";
-import { allRecords } from "../support/records.js";
-import { repositoryRoot } from "../support/repository.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import { setDirectoryMoveRate, startDirectoryMoves } from "../../src/admin/directory-moves.ts";
+import { describeLogDirectories } from "../../src/admin/log-directories.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { KafkaTools } from "../support/java.ts";
+import { allRecords } from "../support/records.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 // directory-moves.txt has Apache Kafka's answers. To record them again:
 // HOLDFAST_RECORD=true npm test -- test/interop/directory-moves.long.test.ts --engine kafka

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { engine, makeTopic, startCluster } from "../support/cluster.js";
-import { javaClient, KafkaTools } from "../support/java.js";
-import { sample } from "../support/variants.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { engine, makeTopic, startCluster } from "../support/cluster.ts";
+import { javaClient, KafkaTools } from "../support/java.ts";
+import { sample } from "../support/variants.ts";
 
 // Tests that Apache Kafka's own log reader finds no errors in our files.
 

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { makeTopic, until } from "../support/cluster.js";
-import { KafkaTools } from "../support/java.js";
-import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
-import { Workload } from "../support/workload.js";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { makeTopic, until } from "../support/cluster.ts";
+import { KafkaTools } from "../support/java.ts";
+import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.ts";
+import { Workload } from "../support/workload.ts";
 
 // Tests a dynamic quorum (KIP-853) with real processes. The quorum starts with one controller, and
 // then grows, shrinks and loses its leader. Apache Kafka's own tool manages the voters.

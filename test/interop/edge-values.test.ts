@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { INT64_MAX } from "../../src/core/base/bytes.js";
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
-import { decodeResponse, FrameReader, frameLength } from "../../src/core/protocol/frames.js";
-import { RequestHeader } from "../../src/core/protocol/header/request-header.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { RecordCursor } from "../../src/core/protocol/records/cursor.js";
-import { deleteHorizon } from "../../src/core/storage/compaction/batch-filter.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
-import { Draft, NOT_UTF8 } from "../sim/inputs/raw-encoder.js";
-import { engine, makeTopic, startCluster, until } from "../support/cluster.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { INT64_MAX } from "../../src/core/base/bytes.ts";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.ts";
+import { decodeResponse, FrameReader, frameLength } from "../../src/core/protocol/frames.ts";
+import { RequestHeader } from "../../src/core/protocol/header/request-header.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { RecordCursor } from "../../src/core/protocol/records/cursor.ts";
+import { deleteHorizon } from "../../src/core/storage/compaction/batch-filter.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
+import { Draft, NOT_UTF8 } from "../sim/inputs/raw-encoder.ts";
+import { engine, makeTopic, startCluster, until } from "../support/cluster.ts";
 
 // The cases of decision 73. For Apache Kafka's answers: npm test -- test/interop/edge-values.test.ts --engine kafka
 

@@ -1,6 +1,6 @@
-import { ExchangeClient } from "../support/exchange-client.js";
-import { testOAuthClients } from "../support/oauth-tests.js";
-import { goProgram } from "../support/tools.js";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { testOAuthClients } from "../support/oauth-tests.ts";
+import { goProgram } from "../support/tools.ts";
 
 testOAuthClients([
   {

@@ -1,6 +1,6 @@
-import { testClients } from "../support/client-tests.js";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { goProgram } from "../support/tools.js";
+import { testClients } from "../support/client-tests.ts";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { goProgram } from "../support/tools.ts";
 
 // Tests sarama as an idempotent producer, using the newest protocol version that it supports. Also
 // tests franz-go as a group member, using the consumer group protocol (KIP-848).

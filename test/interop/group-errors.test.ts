@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { type Api, Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { makeTopic, startCluster, until } from "../support/cluster.js";
-import { HostClient } from "../support/host-client.js";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { type Api, Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { makeTopic, startCluster, until } from "../support/cluster.ts";
+import { HostClient } from "../support/host-client.ts";
 
 // Sends generated requests, most of them invalid, to a consumer group and a classic group. The
 // error codes must be the same as Apache Kafka's.

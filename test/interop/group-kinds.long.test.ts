@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Admin } from "../../src/admin/admin.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { findRebalance } from "../../src/admin/groups/group-rebalance.js";
-import type { RebalanceReport } from "../../src/admin/groups/group-rebalance-report.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { sendHeartbeat } from "../support/group-heartbeat.js";
-import { kafkaTool } from "../support/java.js";
-import { SHARE_PROPERTIES, startAtEarliest } from "../support/share-tests.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { findRebalance } from "../../src/admin/groups/group-rebalance.ts";
+import type { RebalanceReport } from "../../src/admin/groups/group-rebalance-report.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { sendHeartbeat } from "../support/group-heartbeat.ts";
+import { kafkaTool } from "../support/java.ts";
+import { SHARE_PROPERTIES, startAtEarliest } from "../support/share-tests.ts";
 
 const CONSUMERS = "org.apache.kafka.tools.consumer";
 const KINDS = ["classic", "consumer", "share"];

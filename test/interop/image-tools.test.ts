@@ -3,19 +3,19 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { GroupReader } from "../../src/admin/groups/group-reader.js";
-import { committedOffsets } from "../../src/admin/groups/groups.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { type ClusterSecurity, clientPropertiesPath } from "../../src/cluster/security/cluster-security.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { KafkaTools } from "../support/java.js";
-import { repositoryRoot } from "../support/repository.js";
-import { runInThread } from "../support/run-main.js";
-import { comparable, realTools, replay } from "../support/tool-transcript.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { GroupReader } from "../../src/admin/groups/group-reader.ts";
+import { committedOffsets } from "../../src/admin/groups/groups.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { type ClusterSecurity, clientPropertiesPath } from "../../src/cluster/security/cluster-security.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { KafkaTools } from "../support/java.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { runInThread } from "../support/run-main.ts";
+import { comparable, realTools, replay } from "../support/tool-transcript.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 // Compares the image's stand-ins for Kafka's scripts with the real ones. After adding a call to the transcript, run
 // this file with HOLDFAST_TEST_VARIANTS=all and HOLDFAST_RECORD=true.

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { leaderOf, makeTopic, restartStopped, startCluster, untilInSync } from "../support/cluster.js";
-import type { ExchangeClient } from "../support/exchange-client.js";
-import { assertExactlyOnceInOrder } from "../support/history.js";
-import { javaClient } from "../support/java.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { leaderOf, makeTopic, restartStopped, startCluster, untilInSync } from "../support/cluster.ts";
+import type { ExchangeClient } from "../support/exchange-client.ts";
+import { assertExactlyOnceInOrder } from "../support/history.ts";
+import { javaClient } from "../support/java.ts";
 
 // Tests Apache Kafka's Java client with its default settings: idempotent, acks=all, five requests
 // in flight.

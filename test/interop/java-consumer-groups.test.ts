@@ -1,7 +1,7 @@
-import { testClients } from "../support/client-tests.js";
-import type { ExchangeClient } from "../support/exchange-client.js";
-import { javaClients } from "../support/java.js";
-import { sample } from "../support/variants.js";
+import { testClients } from "../support/client-tests.ts";
+import type { ExchangeClient } from "../support/exchange-client.ts";
+import { javaClients } from "../support/java.ts";
+import { sample } from "../support/variants.ts";
 
 // Tests Apache Kafka's consumer with both group protocols.
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { engine, makeTopic, startCluster } from "../support/cluster.js";
-import { KafkaTools, kafkaTool } from "../support/java.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { engine, makeTopic, startCluster } from "../support/cluster.ts";
+import { KafkaTools, kafkaTool } from "../support/java.ts";
 
 // Tests consumer groups with Apache Kafka's own client and administration tool.
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Holdfast } from "../../src/index.js";
-import { isStrict, until } from "../support/cluster.js";
-import { javaClients } from "../support/java.js";
+import { Holdfast } from "../../src/index.ts";
+import { isStrict, until } from "../support/cluster.ts";
+import { javaClients } from "../support/java.ts";
 
 // Only Holdfast can be restored, so this test always uses Holdfast, regardless of the suite's
 // engine.

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync } from "../support/cluster.js";
-import type { ExchangeClient } from "../support/exchange-client.js";
-import { assertExactlyOnceInOrder, assertOnceInOrder } from "../support/history.js";
-import { javaClient } from "../support/java.js";
-import { untilCommitted, WAIT_MS } from "../support/records.js";
-import { brokersToKill, killEachInTurn } from "../support/rolling-kills.js";
-import { sampleSize, unlessAllVariants } from "../support/variants.js";
-import { readAll, Workload } from "../support/workload.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync } from "../support/cluster.ts";
+import type { ExchangeClient } from "../support/exchange-client.ts";
+import { assertExactlyOnceInOrder, assertOnceInOrder } from "../support/history.ts";
+import { javaClient } from "../support/java.ts";
+import { untilCommitted, WAIT_MS } from "../support/records.ts";
+import { brokersToKill, killEachInTurn } from "../support/rolling-kills.ts";
+import { sampleSize, unlessAllVariants } from "../support/variants.ts";
+import { readAll, Workload } from "../support/workload.ts";
 
 // Tests transactions with Apache Kafka's Java client. Each transaction has its own epoch, and the
 // first write to a partition adds that partition to the transaction (KIP-890).

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { test } from "node:test";
-import { testProtobufSerializer } from "../support/protobuf-serializers.js";
-import { withoutProtoc } from "../support/protoc.js";
-import { repositoryRoot } from "../support/repository.js";
-import { npmPackage } from "../support/tools.js";
+import { testProtobufSerializer } from "../support/protobuf-serializers.ts";
+import { withoutProtoc } from "../support/protoc.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { npmPackage } from "../support/tools.ts";
 
 test("Confluent's Protobuf serializer for JavaScript agrees in both directions", { skip: withoutProtoc }, async () => {
   const program = join(repositoryRoot(), "test", "interop", "javascript", "protobuf-serializer.mjs");

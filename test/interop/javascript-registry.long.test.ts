@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { test } from "node:test";
-import { testRegistryClient } from "../support/registry-clients.js";
-import { repositoryRoot } from "../support/repository.js";
-import { npmPackage } from "../support/tools.js";
+import { testRegistryClient } from "../support/registry-clients.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { npmPackage } from "../support/tools.ts";
 
 test("Confluent's serializers for JavaScript use all three formats while brokers are killed", async () => {
   const program = join(repositoryRoot(), "test", "interop", "javascript", "registry-client.mjs");

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { isDeleted, isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, startCluster, withAdmin } from "../support/cluster.js";
-import { KafkaTools } from "../support/java.js";
+import { isDeleted, isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { makeTopic, startCluster, withAdmin } from "../support/cluster.ts";
+import { KafkaTools } from "../support/java.ts";
 
 let cluster: LocalCluster;
 let tools: KafkaTools;

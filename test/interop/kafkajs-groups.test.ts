@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Consumer, Kafka } from "kafkajs";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 // Tests consumer groups with kafkajs 2.2, which uses JoinGroup up to v5, SyncGroup v3, OffsetCommit
 // v5 and OffsetFetch v5.

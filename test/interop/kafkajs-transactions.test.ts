@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, restartStopped, startCluster, until, untilCoordinated, withAdmin } from "../support/cluster.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { makeTopic, restartStopped, startCluster, until, untilCoordinated, withAdmin } from "../support/cluster.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 // Tests the transactional producer of kafkajs 2.2. It adds partitions to a transaction before it
 // writes to them, as all clients did before KIP-890.

@@ -1,10 +1,10 @@
 import { after, afterEach, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { barrier } from "../support/barrier.js";
-import { leaderOf, makeTopic, restartStopped, startCluster, untilInSync } from "../support/cluster.js";
-import { type Acknowledged, assertExactlyOnceInOrder } from "../support/history.js";
-import { codecs, kafkaJs, readWithKafkaJs } from "../support/kafkajs.js";
-import { sample } from "../support/variants.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { barrier } from "../support/barrier.ts";
+import { leaderOf, makeTopic, restartStopped, startCluster, untilInSync } from "../support/cluster.ts";
+import { type Acknowledged, assertExactlyOnceInOrder } from "../support/history.ts";
+import { codecs, kafkaJs, readWithKafkaJs } from "../support/kafkajs.ts";
+import { sample } from "../support/variants.ts";
 
 // Tests kafkajs 2.2 as an idempotent producer, because without idempotence a retry may duplicate
 // records, even with Apache Kafka. Each call to `send` has records for only one partition, because

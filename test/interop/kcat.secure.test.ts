@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { banner } from "../../src/cli/launch/banner.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Holdfast } from "../../src/index.js";
-import { makeTopic, startCluster } from "../support/cluster.js";
-import { kcat } from "../support/kcat.js";
-import { printedSettings } from "../support/printed-settings.js";
+import { banner } from "../../src/cli/launch/banner.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Holdfast } from "../../src/index.ts";
+import { makeTopic, startCluster } from "../support/cluster.ts";
+import { kcat } from "../support/kcat.ts";
+import { printedSettings } from "../support/printed-settings.ts";
 
 // Tests librdkafka with the settings that `holdfast up --secure` prints.
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { pause } from "../../src/admin/readiness.js";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { barrier } from "../support/barrier.js";
-import { makeTopic, startCluster, untilInSync, withAdmin } from "../support/cluster.js";
-import { kcat as runKcat } from "../support/kcat.js";
+import { pause } from "../../src/admin/readiness.ts";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { barrier } from "../support/barrier.ts";
+import { makeTopic, startCluster, untilInSync, withAdmin } from "../support/cluster.ts";
+import { kcat as runKcat } from "../support/kcat.ts";
 
 // Tests kcat, which includes an older librdkafka, as an idempotent producer, a consumer and a group
 // member.

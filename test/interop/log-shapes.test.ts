@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { pause } from "../../src/admin/readiness.js";
-import { engine } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { ShapedBroker } from "./log-shapes/logs.js";
-import { ClientRun, LARGE_MODES, MODES, type Mode, untilRead } from "./log-shapes/matrix.js";
-import { CLIENTS, type Client } from "./log-shapes/readers.js";
-import { COMMON_SHAPES, OWN_SHAPES, type Shape, SKIPPED_TIME_SHAPES } from "./log-shapes/shapes.js";
+import { pause } from "../../src/admin/readiness.ts";
+import { engine } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { ShapedBroker } from "./log-shapes/logs.ts";
+import { ClientRun, LARGE_MODES, MODES, type Mode, untilRead } from "./log-shapes/matrix.ts";
+import { CLIENTS, type Client } from "./log-shapes/readers.ts";
+import { COMMON_SHAPES, OWN_SHAPES, type Shape, SKIPPED_TIME_SHAPES } from "./log-shapes/shapes.ts";
 
 // Every client reads every shape of a log. docs/development/log-shapes.md describes the matrix and its options.
 

@@ -3,11 +3,11 @@ import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { after } from "node:test";
 import kafkajs from "kafkajs";
-import { pause } from "../../src/admin/readiness.js";
-import { ALLOWED_URLS } from "../../src/cluster/security/oauth-clients.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { KafkaTools } from "../support/java.js";
-import { testOAuthClients } from "../support/oauth-tests.js";
+import { pause } from "../../src/admin/readiness.ts";
+import { ALLOWED_URLS } from "../../src/cluster/security/oauth-clients.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { KafkaTools } from "../support/java.ts";
+import { testOAuthClients } from "../support/oauth-tests.ts";
 
 let tools: KafkaTools | undefined;
 after(() => tools?.stop());

@@ -3,9 +3,9 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { makeTopic, startCluster } from "../support/cluster.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.js";
+import { makeTopic, startCluster } from "../support/cluster.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath, pythonSkipReason } from "../support/tools.ts";
 
 // librdkafka keeps its epoch after it aborts because of a rejected batch, so its next batch skips sequence numbers.
 test("librdkafka: a rejected batch also fails the next transaction", {

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { testOAuthClients } from "../support/oauth-tests.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { testOAuthClients } from "../support/oauth-tests.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 const PROGRAM = join(repositoryRoot(), "test", "interop", "python", "oauth_librdkafka.py");
 

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { test } from "node:test";
-import { testProtobufSerializer } from "../support/protobuf-serializers.js";
-import { withoutProtoc } from "../support/protoc.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import { testProtobufSerializer } from "../support/protobuf-serializers.ts";
+import { withoutProtoc } from "../support/protoc.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 test("Confluent's Protobuf serializer for Python agrees in both directions", { skip: withoutProtoc }, async () => {
   await testProtobufSerializer(

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { test } from "node:test";
-import { testRegistryClient, testRegistryClientAcrossRestore } from "../support/registry-clients.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import { testRegistryClient, testRegistryClientAcrossRestore } from "../support/registry-clients.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 const PROGRAM = join(repositoryRoot(), "test", "interop", "python", "registry_client.py");
 

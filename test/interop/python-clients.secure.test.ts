@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.js";
-import { makeTopic, startCluster } from "../support/cluster.js";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { assertExactlyOnceInOrder } from "../support/history.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.ts";
+import { makeTopic, startCluster } from "../support/cluster.ts";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { assertExactlyOnceInOrder } from "../support/history.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 const COUNT = 300;
 let cluster: LocalCluster;

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { repositoryRoot } from "../support/repository.js";
-import { testShareConsumers } from "../support/share-tests.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { testShareConsumers } from "../support/share-tests.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 testShareConsumers("librdkafka", async () => {
   const environment = pythonPath(await pythonClients());

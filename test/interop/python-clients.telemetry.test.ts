@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { reportClientMetrics, reportClients } from "../../src/admin/clients/connected-clients.js";
-import { subscribeToMetrics, untilExposed } from "../support/client-metrics.js";
-import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import { reportClientMetrics, reportClients } from "../../src/admin/clients/connected-clients.ts";
+import { subscribeToMetrics, untilExposed } from "../support/client-metrics.ts";
+import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 const PROGRAM = join(repositoryRoot(), "test", "interop", "python", "exchange_librdkafka.py");
 const skip = engine === "kafka" && "Apache Kafka needs a plugin to receive metrics";

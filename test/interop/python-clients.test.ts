@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { testClients } from "../support/client-tests.js";
-import { startCluster } from "../support/cluster.js";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import { testClients } from "../support/client-tests.ts";
+import { startCluster } from "../support/cluster.ts";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 // Tests librdkafka (through confluent-kafka) and aiokafka as idempotent producers.
 

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { makeTopic, startCluster, until } from "../support/cluster.js";
-import { HostClient } from "../support/host-client.js";
-import { KafkaTools } from "../support/java.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { makeTopic, startCluster, until } from "../support/cluster.ts";
+import { HostClient } from "../support/host-client.ts";
+import { KafkaTools } from "../support/java.ts";
 
 // Sets quotas and exceeds them, on Holdfast and on Apache Kafka. Both must react in the same way.
 

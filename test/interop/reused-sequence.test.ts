@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
-import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
+import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
 
 // When librdkafka aborts a transaction while a batch awaits its retry, the next transaction reuses that batch's
 // sequence. For Apache Kafka's answer: npm test -- test/interop/reused-sequence.test.ts --engine kafka

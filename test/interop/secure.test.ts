@@ -3,11 +3,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
-import { banner } from "../../src/cli/launch/banner.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, startCluster } from "../support/cluster.js";
-import { KafkaTools } from "../support/java.js";
-import { type PrintedSettings, printedSettings } from "../support/printed-settings.js";
+import { banner } from "../../src/cli/launch/banner.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { makeTopic, startCluster } from "../support/cluster.ts";
+import { KafkaTools } from "../support/java.ts";
+import { type PrintedSettings, printedSettings } from "../support/printed-settings.ts";
 
 // Tests clients with the settings that `holdfast up --secure` prints.
 

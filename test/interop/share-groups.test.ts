@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { makeTopic, until } from "../support/cluster.js";
-import { javaClient, javaClients, KafkaTools } from "../support/java.js";
-import { repositoryRoot } from "../support/repository.js";
-import { sendBatches, startAtEarliest, testShareConsumers } from "../support/share-tests.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { makeTopic, until } from "../support/cluster.ts";
+import { javaClient, javaClients, KafkaTools } from "../support/java.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { sendBatches, startAtEarliest, testShareConsumers } from "../support/share-tests.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 // Tests Apache Kafka's share consumer and kafka-share-groups.sh. share-groups-tool.txt contains the
 // tool's commands and their indented output, first for a group with a member, then for one without.

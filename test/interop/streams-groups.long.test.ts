@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { makeTopic, startCluster, withAdmin } from "../support/cluster.js";
-import { KafkaTools } from "../support/java.js";
-import { repositoryRoot } from "../support/repository.js";
-import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.js";
-import { sendBatches } from "../support/share-tests.js";
+import { makeTopic, startCluster, withAdmin } from "../support/cluster.ts";
+import { KafkaTools } from "../support/java.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { ScriptedStreamsMember, STREAMS_PROPERTIES } from "../support/scripted-streams-member.ts";
+import { sendBatches } from "../support/share-tests.ts";
 
 // streams-groups-tool.txt contains commands of kafka-streams-groups.sh and their indented output,
 // first for a group with a member, then for one without.

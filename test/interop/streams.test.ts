@@ -3,15 +3,15 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { listGroups } from "../../src/admin/groups/groups.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
-import type { ExchangeClient } from "../support/exchange-client.js";
-import { frameworkProgram } from "../support/java.js";
-import { allRecords, untilCommitted, WAIT_MS } from "../support/records.js";
-import { killEachInTurn } from "../support/rolling-kills.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { Workload } from "../support/workload.js";
+import { listGroups } from "../../src/admin/groups/groups.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
+import type { ExchangeClient } from "../support/exchange-client.ts";
+import { frameworkProgram } from "../support/java.ts";
+import { allRecords, untilCommitted, WAIT_MS } from "../support/records.ts";
+import { killEachInTurn } from "../support/rolling-kills.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { Workload } from "../support/workload.ts";
 
 // Tests Kafka Streams with `processing.guarantee=exactly_once_v2`.
 

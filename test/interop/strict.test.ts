@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { BrokerLink } from "../../src/admin/client/broker-link.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
+import type { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.ts";
 
 // The errors that Apache Kafka returns, and that Holdfast avoids unless it is strict.
 

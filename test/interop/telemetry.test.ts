@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { after, before, type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis, type RequestOf, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { encodeMetrics } from "../../src/core/server/telemetry/otlp.test.support.js";
-import { subscribeToMetrics, untilExposed } from "../support/client-metrics.js";
-import { engine, makeTopic, startCluster } from "../support/cluster.js";
-import { HostClient } from "../support/host-client.js";
-import { javaClient } from "../support/java.js";
-import { unlessAllVariants } from "../support/variants.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { encodeMetrics } from "../../src/core/server/telemetry/otlp.test.support.ts";
+import { subscribeToMetrics, untilExposed } from "../support/client-metrics.ts";
+import { engine, makeTopic, startCluster } from "../support/cluster.ts";
+import { HostClient } from "../support/host-client.ts";
+import { javaClient } from "../support/java.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 // Apache Kafka serves both APIs even without the plugin that makes it advertise them.
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { pause } from "../../src/admin/readiness.js";
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
-import { writeBatch } from "../../src/sim/workload/records.js";
-import { makeTopic, startCluster } from "../support/cluster.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { pause } from "../../src/admin/readiness.ts";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.ts";
+import { writeBatch } from "../../src/sim/workload/records.ts";
+import { makeTopic, startCluster } from "../support/cluster.ts";
 
 // Sends random producer requests, many of them invalid. Each must return the same error code as it
 // does on Apache Kafka.

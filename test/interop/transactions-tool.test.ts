@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { writeBatch } from "../../src/sim/workload/records.js";
-import { makeTopic, startCluster, until, untilCoordinated, withAdmin } from "../support/cluster.js";
-import { KafkaTools } from "../support/java.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { writeBatch } from "../../src/sim/workload/records.ts";
+import { makeTopic, startCluster, until, untilCoordinated, withAdmin } from "../support/cluster.ts";
+import { KafkaTools } from "../support/java.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 // Tests every command of kafka-transactions.sh.
 

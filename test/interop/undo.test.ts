@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { engine, makeTopic, startCluster, until } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { KafkaTools } from "../support/java.js";
+import { engine, makeTopic, startCluster, until } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { KafkaTools } from "../support/java.ts";
 
 const TOOLS = "org.apache.kafka.tools";
 

@@ -1,7 +1,7 @@
 // Finds the test classes that start a cluster, by reading the class files in Apache Kafka's test jars.
 import { join } from "node:path";
-import { readZip } from "../conformance/zip.js";
-import type { Release } from "./releases.js";
+import { readZip } from "../conformance/zip.ts";
+import type { Release } from "./releases.ts";
 
 /** A class starts a cluster if it or a superclass mentions one of Kafka's test kits. */
 const TEST_KITS = /api\/Cluster(Test|Template)|KafkaClusterTestKit|QuorumTestHarness|Embedded(KafkaCluster|Connect)/;

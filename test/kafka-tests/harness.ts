@@ -2,10 +2,10 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
-import { copyWithMaven, runProgram } from "../../src/cluster/engines/kafka.js";
-import { repositoryRoot } from "../support/repository.js";
-import { CACHE, createOnce } from "../support/tools.js";
-import { CONNECT, type Release } from "./releases.js";
+import { copyWithMaven, runProgram } from "../../src/cluster/engines/kafka.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { CACHE, createOnce } from "../support/tools.ts";
+import { CONNECT, type Release } from "./releases.ts";
 
 export const FOLDER = join(repositoryRoot(), "test", "kafka-tests");
 

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { mkdtempSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { findJava, runProgram } from "../../src/cluster/engines/kafka.js";
-import { repositoryRoot } from "../support/repository.js";
-import { FOLDER } from "./harness.js";
-import type { Result } from "./results.js";
+import { findJava, runProgram } from "../../src/cluster/engines/kafka.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { FOLDER } from "./harness.ts";
+import type { Result } from "./results.ts";
 
 /**
  * The arguments of `unshare` that precede a command. Kafka's tests use fixed ports and invented host

@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../src/runtime/failure.js";
-import { clusterClasses } from "./classes.js";
-import { agentFlag, classPath, FOLDER, testJars } from "./harness.js";
-import { checkTools, Jvm } from "./jvm.js";
-import { RELEASES } from "./releases.js";
+import { messageOf } from "../../src/runtime/failure.ts";
+import { clusterClasses } from "./classes.ts";
+import { agentFlag, classPath, FOLDER, testJars } from "./harness.ts";
+import { checkTools, Jvm } from "./jvm.ts";
+import { RELEASES } from "./releases.ts";
 import {
   isUnexpected,
   methodOf,
@@ -17,9 +17,9 @@ import {
   type Result,
   summaryOf,
   verdictOf,
-} from "./results.js";
-import { parseTests, resolveSelection, sampleOf, shardOf } from "./selection.js";
-import { Store } from "./store.js";
+} from "./results.ts";
+import { parseTests, resolveSelection, sampleOf, shardOf } from "./selection.ts";
+import { Store } from "./store.ts";
 
 const SAMPLE_SIZE = 5;
 

@@ -1,5 +1,5 @@
 // The releases of Apache Kafka whose tests run, and the artifacts that they need.
-import type { Artifact } from "../../src/cluster/engines/kafka.js";
+import type { Artifact } from "../../src/cluster/engines/kafka.ts";
 
 export interface Release {
   readonly version: string;

@@ -1,7 +1,7 @@
 // Keeps the results of a run in a folder, so that another run can continue it.
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { classOf, isSelected, isUnexpected, methodOf, type Reasons, type Result } from "./results.js";
+import { classOf, isSelected, isUnexpected, methodOf, type Reasons, type Result } from "./results.ts";
 
 interface Stored {
   /** The selections that have run to their end. */

@@ -1,3 +1,3 @@
-import { releaseTests } from "./release-tests.js";
+import { releaseTests } from "./release-tests.ts";
 
 releaseTests("4.4");

@@ -4,15 +4,15 @@ import { closeSync, openSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Artifact, copyWithMaven, kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { messageOf } from "../../src/runtime/failure.js";
-import { CommandTarget, targetProperties } from "../support/command-target.js";
-import { freePorts } from "../support/node-group.js";
-import { PREVIOUS_KAFKA_VERSION, previousKafkaHome } from "../support/previous-kafka.js";
-import { CACHE, condaPackage, createOnce, toolSkipReason } from "../support/tools.js";
+import { type Artifact, copyWithMaven, kafkaJars, runProgram } from "../../src/cluster/engines/kafka.ts";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.ts";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { messageOf } from "../../src/runtime/failure.ts";
+import { CommandTarget, targetProperties } from "../support/command-target.ts";
+import { freePorts } from "../support/node-group.ts";
+import { PREVIOUS_KAFKA_VERSION, previousKafkaHome } from "../support/previous-kafka.ts";
+import { CACHE, condaPackage, createOnce, toolSkipReason } from "../support/tools.ts";
 
 const VERSIONS = {
   "2.8": "2.8.2",

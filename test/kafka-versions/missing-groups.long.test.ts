@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import kafkajs from "kafkajs";
-import { GroupReader } from "../../src/admin/backup/kafka-groups.js";
-import { KafkaSource } from "../../src/admin/backup/kafka-source.js";
-import { commitOffsets, deleteGroup, listGroups } from "../../src/admin/groups/groups.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { until } from "../support/cluster.js";
-import { KafkaNode, kafkaSkipReason } from "./kafka-node.js";
+import { GroupReader } from "../../src/admin/backup/kafka-groups.ts";
+import { KafkaSource } from "../../src/admin/backup/kafka-source.ts";
+import { commitOffsets, deleteGroup, listGroups } from "../../src/admin/groups/groups.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { until } from "../support/cluster.ts";
+import { KafkaNode, kafkaSkipReason } from "./kafka-node.ts";
 
 const GROUPS = ["audit", "billing", "fraud", "mail", "search", "stock"];
 const WAIT_MS = 120_000;

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { describeQuotas } from "../../src/admin/access/quotas.js";
-import { fetchVersions } from "../../src/admin/client/broker-versions.js";
-import { until } from "../support/cluster.js";
-import { commandTests } from "../support/command-tests.js";
-import { RECORDED_API_VERSIONS } from "../support/recorded-api-versions.js";
-import { routeTests } from "../support/route-tests.js";
-import { KafkaNode, kafkaSkipReason, type Release } from "./kafka-node.js";
+import { describeQuotas } from "../../src/admin/access/quotas.ts";
+import { fetchVersions } from "../../src/admin/client/broker-versions.ts";
+import { until } from "../support/cluster.ts";
+import { commandTests } from "../support/command-tests.ts";
+import { RECORDED_API_VERSIONS } from "../support/recorded-api-versions.ts";
+import { routeTests } from "../support/route-tests.ts";
+import { KafkaNode, kafkaSkipReason, type Release } from "./kafka-node.ts";
 
 /** Declares the tests of the commands and the console's routes on one release of Apache Kafka. */
 export function releaseTests(release: Release): void {

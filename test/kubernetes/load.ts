@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { Logged } from "../image/podman.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
-import { eventually, type Release } from "./release.js";
+import type { Logged } from "../image/podman.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
+import { eventually, type Release } from "./release.ts";
 
 const TOPICS = ["idempotent", "transactional"];
 /** Each partition, as "TOPIC INDEX". */

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { Logged } from "../image/podman.js";
-import { repositoryRoot } from "../support/repository.js";
-import { CACHE, condaPackage, createOnce } from "../support/tools.js";
+import { Logged } from "../image/podman.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { CACHE, condaPackage, createOnce } from "../support/tools.ts";
 
 const CONDA_PACKAGES = {
   "kubernetes-server": "1.34.3",

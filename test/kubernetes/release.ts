@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { repositoryRoot } from "../support/repository.js";
-import type { KubernetesNode } from "./node.js";
+import { repositoryRoot } from "../support/repository.ts";
+import type { KubernetesNode } from "./node.ts";
 
 export const CHART = join(repositoryRoot(), "deploy", "helm", "holdfast");
 const TIMEOUT_MS = 600_000;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { fetchVersions } from "../../src/admin/client/broker-versions.js";
-import type { EngineName } from "../../src/cluster/engine.js";
-import { startCluster } from "../support/cluster.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { fetchVersions } from "../../src/admin/client/broker-versions.ts";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import { startCluster } from "../support/cluster.ts";
 
 const TIMEOUT_MS = 60_000;
 

@@ -6,17 +6,17 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { connect } from "node:tls";
 import kafkajs from "kafkajs";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { alterConfigs } from "../../src/admin/configs.js";
-import type { EngineName } from "../../src/cluster/engine.js";
-import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/security/certificates.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { makeTopic, until, untilServing, withAdmin } from "../support/cluster.js";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { KafkaTools } from "../support/java.js";
-import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
-import { repositoryRoot } from "../support/repository.js";
-import { goProgram, pythonClients, pythonPath } from "../support/tools.js";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/security/certificates.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { makeTopic, until, untilServing, withAdmin } from "../support/cluster.ts";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { KafkaTools } from "../support/java.ts";
+import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/node-group.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { goProgram, pythonClients, pythonPath } from "../support/tools.ts";
 
 // Tests a secured cluster of Holdfast and Apache Kafka nodes that start from the same
 // server.properties. Nodes authenticate each other with certificates. Each node leads some of the

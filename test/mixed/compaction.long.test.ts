@@ -4,17 +4,17 @@ import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { startMoves } from "../../src/admin/reassignments/execution.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { makeTopic, until, untilCoordinated, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
-import { buildCommit, LAST_RELEASE } from "../support/commit-build.js";
-import { MAIN } from "../support/main-process.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { allRecords, WAIT_MS } from "../support/records.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { startMoves } from "../../src/admin/reassignments/execution.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { makeTopic, until, untilCoordinated, untilInSync, untilServing, withAdmin } from "../support/cluster.ts";
+import { buildCommit, LAST_RELEASE } from "../support/commit-build.ts";
+import { MAIN } from "../support/main-process.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { allRecords, WAIT_MS } from "../support/records.ts";
 
 /** A commit before the last release. Its data must open, but its nodes need not work with ours. */
 const EARLIER_COMMIT = "69123edb";

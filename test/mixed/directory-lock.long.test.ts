@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { until, untilServing } from "../support/cluster.js";
-import { NodeGroup } from "../support/node-group.js";
-import { WAIT_MS } from "../support/records.js";
-import { singleNode } from "../support/single-node.js";
+import { until, untilServing } from "../support/cluster.ts";
+import { NodeGroup } from "../support/node-group.ts";
+import { WAIT_MS } from "../support/records.ts";
+import { singleNode } from "../support/single-node.ts";
 
 test("Holdfast and Apache Kafka refuse a directory that the other is using", async (t) => {
   // Apache Kafka writes to its metadata log before it locks `log.dirs`, but locks a separate directory first.

@@ -5,16 +5,16 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { Holdfast, HoldfastError } from "../../src/index.js";
-import { until } from "../support/cluster.js";
-import { consume, produce } from "../support/embedded-cluster.js";
-import { chooseKafkaJvm } from "../support/kafka-jvm.js";
-import { kafkaJs } from "../support/kafkajs.js";
+import { Holdfast, HoldfastError } from "../../src/index.ts";
+import { until } from "../support/cluster.ts";
+import { consume, produce } from "../support/embedded-cluster.ts";
+import { chooseKafkaJvm } from "../support/kafka-jvm.ts";
+import { kafkaJs } from "../support/kafkajs.ts";
 
 // Tests the embedded API with `engine: "kafka"` from start to stop, regardless of which engine the
 // suite runs on.
 
-const INDEX = new URL("../../src/index.js", import.meta.url).href;
+const INDEX = new URL("../../src/index.ts", import.meta.url).href;
 /** Timeout for starting a JVM on a busy machine, in ms. */
 const WAIT_MS = 60_000;
 let scratch = "";

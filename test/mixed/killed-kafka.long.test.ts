@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { sampleSize } from "../support/variants.js";
-import { type Answers, readDirectory, saveDirectories } from "./killed-kafka/directories.js";
+import { sampleSize } from "../support/variants.ts";
+import { type Answers, readDirectory, saveDirectories } from "./killed-kafka/directories.ts";
 
 // HOLDFAST_KILLED_KAFKA names a folder that keeps the directories and Apache Kafka's answers. A later
 // run compares the same directories again, without Java.

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterStatus } from "../../src/admin/status.js";
-import { PeerLink } from "../../src/core/client/peer-link.js";
-import type { NodeAddress } from "../../src/core/ports/index.js";
-import { createNodePorts } from "../../src/runtime/process/ports.js";
-import { startCluster, withAdmin } from "../support/cluster.js";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { PeerLink } from "../../src/core/client/peer-link.ts";
+import type { NodeAddress } from "../../src/core/ports/index.ts";
+import { createNodePorts } from "../../src/runtime/process/ports.ts";
+import { startCluster, withAdmin } from "../support/cluster.ts";
 
 async function identify(clusterId: string, address: NodeAddress): Promise<string> {
   const membership = { clusterId, onChecked: () => {} };

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { reassign } from "../../src/admin/topics/reassignments.js";
-import { describeTopicsWithTiers } from "../../src/admin/topics/tiers.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
-import { leaderOf, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
-import { Archive, EAGER_TIERS, kafkaDirectoryStore, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.js";
+import { reassign } from "../../src/admin/topics/reassignments.ts";
+import { describeTopicsWithTiers } from "../../src/admin/topics/tiers.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { clusterDefaults } from "../../src/cluster/cluster-defaults.ts";
+import { leaderOf, makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
+import { Archive, EAGER_TIERS, kafkaDirectoryStore, LIMIT_MS, TIERED_TOPIC } from "../support/tiered-storage.ts";
 
 async function contentsOf(folder: string): Promise<[name: string, bytes: Buffer][]> {
   return Promise.all((await readdir(folder)).map(async (name) => [name, await readFile(join(folder, name))]));

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { test } from "node:test";
-import { clusterDefaults } from "../../src/cluster/cluster-defaults.js";
-import { until, untilServing } from "../support/cluster.js";
-import { CommandLine } from "../support/command-line.js";
-import { freePorts, NodeGroup } from "../support/node-group.js";
+import { clusterDefaults } from "../../src/cluster/cluster-defaults.ts";
+import { until, untilServing } from "../support/cluster.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { freePorts, NodeGroup } from "../support/node-group.ts";
 
 const LIMIT_MS = 240_000;
 

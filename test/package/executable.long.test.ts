@@ -12,11 +12,11 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { read } from "../house/source.js";
-import { Program, skipWithoutProc } from "../support/project.js";
-import { unlessAllVariants } from "../support/variants.js";
-import { shellExamplesOf } from "./guide-examples.js";
-import { REVALIDATE, root, run, runWithNode } from "./newcomer.js";
+import { read } from "../house/source.ts";
+import { Program, skipWithoutProc } from "../support/project.ts";
+import { unlessAllVariants } from "../support/variants.ts";
+import { shellExamplesOf } from "./guide-examples.ts";
+import { REVALIDATE, root, run, runWithNode } from "./newcomer.ts";
 
 describe("the single executable, without Node on the PATH", { skip: skipWithoutProc }, () => {
   const [build, usage] = shellExamplesOf("executable");

@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { until } from "../support/cluster.js";
-import { Program, skipWithoutProc } from "../support/project.js";
-import { sample, unlessAllVariants } from "../support/variants.js";
-import { guideExamplesFor } from "./guide-examples.js";
-import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, skipReason, Workplace } from "./newcomer.js";
+import { until } from "../support/cluster.ts";
+import { Program, skipWithoutProc } from "../support/project.ts";
+import { sample, unlessAllVariants } from "../support/variants.ts";
+import { guideExamplesFor } from "./guide-examples.ts";
+import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, skipReason, Workplace } from "./newcomer.ts";
 
 // Tests what the README and the guides promise to new users. These users are not root, have a read-only home
 // directory, work in a path with spaces and non-Latin characters, and need the network only to install the package.
@@ -79,7 +79,7 @@ test("npm start in a clone installs, builds and starts a cluster", () => {
       kill $!; wait $!; exit 0`;
   const cluster = JSON.parse(place.asNewcomer(clone, ["sh", "-c", start], true));
   assert.equal(cluster.brokers.length, 3);
-  for (const unneeded of ["node_modules/@biomejs/biome", "node_modules/playwright", "dist/test", "dist/types"])
+  for (const unneeded of ["node_modules/@biomejs/biome", "node_modules/playwright", "dist/declarations", "dist/types"])
     assert.ok(!existsSync(join(clone, unneeded)), unneeded);
 });
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
-import { root } from "./newcomer.js";
+import { root } from "./newcomer.ts";
 
 /** Guides whose examples run in every test runner, with a pattern for their headings. */
 const GUIDES = [

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
-import { until } from "../support/cluster.js";
-import { type Program, Project, skipWithoutProc } from "../support/project.js";
-import { sample } from "../support/variants.js";
+import { until } from "../support/cluster.ts";
+import { type Program, Project, skipWithoutProc } from "../support/project.ts";
+import { sample } from "../support/variants.ts";
 
 // Tests that a cluster stops when the program that started it exits. The package archive is
 // installed in an empty project.

@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { withRegistryAccess } from "../support/registry-access.js";
-import { repositoryRoot } from "../support/repository.js";
+import { withRegistryAccess } from "../support/registry-access.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 export const root = repositoryRoot();
 

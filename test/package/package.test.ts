@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { unlessAllVariants } from "../support/variants.js";
-import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer.js";
+import { unlessAllVariants } from "../support/variants.ts";
+import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer.ts";
 
 // Tests the package as users get it: an archive of this build, installed into an empty project.
 // first-hour.test.ts tests packing in a new clone and installing from git.

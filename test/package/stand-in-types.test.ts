@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { npmPackage } from "../support/tools.js";
+import { npmPackage } from "../support/tools.ts";
 
-const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 test("the started stand-ins have the type of Testcontainers", async (context) => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-types-"));

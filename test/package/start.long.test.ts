@@ -5,8 +5,8 @@ import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
-import { until } from "../support/cluster.js";
-import { type Program, Project } from "../support/project.js";
+import { until } from "../support/cluster.ts";
+import { type Program, Project } from "../support/project.ts";
 
 // Tests repeated starts and unusual environments. The package archive is installed in an empty
 // project.

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { filesBelow, read, root } from "../house/source.js";
-import { Project } from "../support/project.js";
-import { typeScriptTools } from "../support/typescript-tools.js";
+import { filesBelow, read, root } from "../house/source.ts";
+import { Project } from "../support/project.ts";
+import { typeScriptTools } from "../support/typescript-tools.ts";
 
 // Runs the guides' TypeScript, and waits that fail, in a project that has the package and real test runners.
 

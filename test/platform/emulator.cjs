@@ -1,9 +1,9 @@
 // Emulates Windows or macOS restrictions on Linux, so that tests can find code that would fail on
 // those systems:
 //
-//   EMULATE=win32 NODE_OPTIONS="--require /path/to/test/platform/emulator.cjs" node --test dist/test/embedded/*.test.js
+//   EMULATE=win32 NODE_OPTIONS="--require /path/to/test/platform/emulator.cjs" node --test test/embedded/*.test.ts
 //
-// - `process.platform` is the emulated system for the compiled files of this project, but not for
+// - `process.platform` is the emulated system for the sources and bundles of this project, but not for
 //   its scripts and dependencies. These files also find no /proc.
 // - Both: names of partition directories that differ only in case are the same directory. A port is
 //   free on 127.0.0.1 even if another program uses it on 0.0.0.0. Programs that only Linux
@@ -28,7 +28,7 @@ const { syncBuiltinESMExports } = require("node:module");
 
 const emulated = process.env.EMULATE;
 const isWindows = emulated === "win32";
-const compiled = join(dirname(dirname(__dirname)), "dist") + sep;
+const bundles = join(dirname(dirname(__dirname)), "dist") + sep;
 process.env.EMULATE_FILES ??= fs.realpathSync(os.tmpdir());
 const temporary = process.env.EMULATE_FILES + sep;
 const original = { ...fs };
@@ -66,7 +66,7 @@ function emulateProperty(name, value) {
 }
 
 /**
- * Returns whether the function that is `calls` frames up the stack is in a compiled file. Reads the
+ * Returns whether the function that is `calls` frames up the stack is in a source or bundle. Reads the
  * call sites directly, because source maps make formatting the stack expensive.
  */
 function isCompiledCaller(calls) {
@@ -75,7 +75,8 @@ function isCompiledCaller(calls) {
   Error.stackTraceLimit = calls + 1;
   const { stack } = new Error();
   Object.assign(Error, { prepareStackTrace, stackTraceLimit });
-  return (stack[calls]?.getFileName() ?? "").includes(compiled);
+  const file = stack[calls]?.getFileName() ?? "";
+  return file.endsWith(".ts") || file.includes(bundles);
 }
 
 /**

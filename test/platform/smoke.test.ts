@@ -7,11 +7,11 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, afterEach, before, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic, deleteTopics } from "../../src/admin/topics/topics.js";
-import { CommandLine } from "../support/command-line.js";
-import { MAIN, type Running } from "../support/main-process.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic, deleteTopics } from "../../src/admin/topics/topics.ts";
+import { CommandLine } from "../support/command-line.ts";
+import { MAIN, type Running } from "../support/main-process.ts";
 
 // Tests typical first steps with the command line on any system, without signals or a shell. On
 // Linux, the tests also run under the macOS and Windows emulator.

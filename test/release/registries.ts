@@ -8,11 +8,11 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { Logged } from "../image/podman.js";
-import { until } from "../support/cluster.js";
-import { freePorts } from "../support/node-group.js";
-import { repositoryRoot } from "../support/repository.js";
-import { CACHE, createOnce, npmPackage, pythonPackages } from "../support/tools.js";
+import { Logged } from "../image/podman.ts";
+import { until } from "../support/cluster.ts";
+import { freePorts } from "../support/node-group.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { CACHE, createOnce, npmPackage, pythonPackages } from "../support/tools.ts";
 
 export const TOKEN = "rehearsal";
 const execute = promisify(execFile);

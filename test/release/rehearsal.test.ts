@@ -6,13 +6,13 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { promisify } from "node:util";
-import { read, root } from "../house/source.js";
-import { Podman, unlessPodman } from "../image/podman.js";
-import { KubernetesNode } from "../kubernetes/node.js";
-import { TIMEOUT } from "../kubernetes/release.js";
-import { withRegistryAccess } from "../support/registry-access.js";
-import { CACHE, npmPackage } from "../support/tools.js";
-import { Registries, TOKEN, trustingRegistry } from "./registries.js";
+import { read, root } from "../house/source.ts";
+import { Podman, unlessPodman } from "../image/podman.ts";
+import { KubernetesNode } from "../kubernetes/node.ts";
+import { TIMEOUT } from "../kubernetes/release.ts";
+import { withRegistryAccess } from "../support/registry-access.ts";
+import { CACHE, npmPackage } from "../support/tools.ts";
+import { Registries, TOKEN, trustingRegistry } from "./registries.ts";
 
 const { version } = JSON.parse(read("package.json"));
 /** Go asks any other host where its repositories are. Git is told to use a folder instead of this one. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NOT_DURABLE } from "./story/options.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NOT_DURABLE } from "./story/options.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 function assertSyncs(cluster: StoryCluster, expected: boolean): void {
   for (const id of cluster.ids) assert.equal(cluster.node(id).acksAfterSync, expected, `node ${id}`);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { reportRetention, setRetentionHold } from "../../src/admin/retention/retention.js";
-import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
-import { incidentCluster, untilIsr } from "./deletion/incidents.js";
-import type { StoryCluster } from "./story/cluster.js";
+import { reportRetention, setRetentionHold } from "../../src/admin/retention/retention.ts";
+import { START_WALL_MS } from "../../src/sim/kernel/simulation.ts";
+import { incidentCluster, untilIsr } from "./deletion/incidents.ts";
+import type { StoryCluster } from "./story/cluster.ts";
 
 const DAY_MS = 86_400_000;
 const WEEK = { "log.retention.ms": String(7 * DAY_MS) };

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
-import { type BackupReport, reportBackup } from "../../src/admin/backup/backup-report.js";
-import { alterConfigs, parseResource } from "../../src/admin/configs.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { Backup } from "../../src/backup/backup.js";
-import { createBackup } from "../../src/backup/create.js";
-import { MomentAge } from "../../src/backup/rounds/moment-age.js";
-import { momentText, type Round } from "../../src/backup/rounds/round.js";
-import { lastReportOf } from "../../src/backup/standby/standby.js";
-import { MemoryStore } from "../support/memory-store.js";
-import { RoundsScene } from "./backup-rounds-scene.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { type BackupReport, reportBackup } from "../../src/admin/backup/backup-report.ts";
+import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { Backup } from "../../src/backup/backup.ts";
+import { createBackup } from "../../src/backup/create.ts";
+import { MomentAge } from "../../src/backup/rounds/moment-age.ts";
+import { momentText, type Round } from "../../src/backup/rounds/round.ts";
+import { lastReportOf } from "../../src/backup/standby/standby.ts";
+import { MemoryStore } from "../support/memory-store.ts";
+import { RoundsScene } from "./backup-rounds-scene.ts";
 
 const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000];
 

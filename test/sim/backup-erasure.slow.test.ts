@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeManifest } from "../../src/admin/backup/manifest.js";
-import { alterConfigs, parseResource } from "../../src/admin/configs.js";
-import { manifestName } from "../../src/backup/repository.js";
-import { parseRound, roundName, seal } from "../../src/backup/rounds/round.js";
-import { COMPACTED, RoundsScene } from "./backup-rounds-scene.js";
+import { encodeManifest } from "../../src/admin/backup/manifest.ts";
+import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
+import { manifestName } from "../../src/backup/repository.ts";
+import { parseRound, roundName, seal } from "../../src/backup/rounds/round.ts";
+import { COMPACTED, RoundsScene } from "./backup-rounds-scene.ts";
 
 /** Larger than a chunk that is copied again anyway. */
 const FILLER = `filler=${"x".repeat(70_000)}`;

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { reportBackup } from "../../src/admin/backup/backup-report.js";
-import { Cutter } from "../../src/admin/backup/cut.js";
-import { KafkaSource } from "../../src/admin/backup/kafka-source.js";
-import { alterConfigs, parseResource } from "../../src/admin/configs.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { Backup } from "../../src/backup/backup.js";
-import { createBackup } from "../../src/backup/create.js";
-import { GRACE_MS, RepositoryWriter } from "../../src/backup/repository-writer.js";
-import { restoredRecords } from "../../src/backup/restored-records.js";
-import { Scene } from "./backup-scene.js";
+import { reportBackup } from "../../src/admin/backup/backup-report.ts";
+import { Cutter } from "../../src/admin/backup/cut.ts";
+import { KafkaSource } from "../../src/admin/backup/kafka-source.ts";
+import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { Backup } from "../../src/backup/backup.ts";
+import { createBackup } from "../../src/backup/create.ts";
+import { GRACE_MS, RepositoryWriter } from "../../src/backup/repository-writer.ts";
+import { restoredRecords } from "../../src/backup/restored-records.ts";
+import { Scene } from "./backup-scene.ts";
 
 test("status shows the age of the last backup and reports an overdue one, and a restore drops the time", async () => {
   const scene = await Scene.start();

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { manifestName, Repository } from "../../src/backup/repository.js";
-import { removeBackup } from "../../src/backup/repository-writer.js";
-import { runBackup } from "../../src/backup/rounds/run.js";
-import { Service } from "../../src/backup/service.js";
-import { promoteStandby } from "../../src/backup/standby/promote.js";
-import { Standby } from "../../src/backup/standby/standby.js";
-import { PlaceFull, RESERVE } from "../../src/backup/store.js";
-import type { MemoryStore } from "../support/memory-store.js";
-import { RoundsScene } from "./backup-rounds-scene.js";
-import { Scene } from "./backup-scene.js";
-import { Crash, StandbyMachine } from "./standby-machine.js";
+import { manifestName, Repository } from "../../src/backup/repository.ts";
+import { removeBackup } from "../../src/backup/repository-writer.ts";
+import { runBackup } from "../../src/backup/rounds/run.ts";
+import { Service } from "../../src/backup/service.ts";
+import { promoteStandby } from "../../src/backup/standby/promote.ts";
+import { Standby } from "../../src/backup/standby/standby.ts";
+import { PlaceFull, RESERVE } from "../../src/backup/store.ts";
+import type { MemoryStore } from "../support/memory-store.ts";
+import { RoundsScene } from "./backup-rounds-scene.ts";
+import { Scene } from "./backup-scene.ts";
+import { Crash, StandbyMachine } from "./standby-machine.ts";
 
 const DAY_MS = 86_400_000;
 

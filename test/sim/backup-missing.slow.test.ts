@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { objectsOf } from "../../src/admin/backup/manifest.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { createBackup } from "../../src/backup/create.js";
-import { manifestName, objectName } from "../../src/backup/repository.js";
-import { removeBackup } from "../../src/backup/repository-writer.js";
-import { presentMoments } from "../../src/backup/rounds/presence.js";
+import { objectsOf } from "../../src/admin/backup/manifest.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { createBackup } from "../../src/backup/create.ts";
+import { manifestName, objectName } from "../../src/backup/repository.ts";
+import { removeBackup } from "../../src/backup/repository-writer.ts";
+import { presentMoments } from "../../src/backup/rounds/presence.ts";
 import {
   chainName,
   momentText,
@@ -14,11 +14,11 @@ import {
   type Round,
   roundName,
   seal,
-} from "../../src/backup/rounds/round.js";
-import { verifyTimeline } from "../../src/backup/rounds/verification.js";
-import { PlaceGone, STAMP } from "../../src/backup/store.js";
-import { Failure } from "../../src/runtime/failure.js";
-import { RoundsScene } from "./backup-rounds-scene.js";
+} from "../../src/backup/rounds/round.ts";
+import { verifyTimeline } from "../../src/backup/rounds/verification.ts";
+import { PlaceGone, STAMP } from "../../src/backup/store.ts";
+import { Failure } from "../../src/runtime/failure.ts";
+import { RoundsScene } from "./backup-rounds-scene.ts";
 
 const LARGE = Array.from({ length: 10 }, (_, at) => `${at}=${"x".repeat(900_000)}`).join(" ");
 

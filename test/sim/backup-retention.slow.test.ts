@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alterConfigs, parseResource } from "../../src/admin/configs.js";
-import { EARLIEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
-import { reportRetention, setRetentionHold } from "../../src/admin/retention/retention.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { retentionText } from "../../src/cli/retention/report-text.js";
-import { Scene } from "./backup-scene.js";
-import { TIERED } from "./story/tiers.js";
+import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
+import { EARLIEST, offsetsAt } from "../../src/admin/records/partition-offsets.ts";
+import { reportRetention, setRetentionHold } from "../../src/admin/retention/retention.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { retentionText } from "../../src/cli/retention/report-text.ts";
+import { Scene } from "./backup-scene.ts";
+import { TIERED } from "./story/tiers.ts";
 
 const CASES = [
   { what: "remote segments by size", configs: TIERED, limit: ["retention.bytes", "12000"], to: 20, remote: 20 },

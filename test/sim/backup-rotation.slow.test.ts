@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeManifest, type Manifest, parseManifest } from "../../src/admin/backup/manifest.js";
-import { alterConfigs, parseResource } from "../../src/admin/configs.js";
-import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.js";
-import { setRetentionHold } from "../../src/admin/retention/retention.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { manifestName } from "../../src/backup/repository.js";
-import { planRotation } from "../../src/backup/rotation.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
-import type { SimStore } from "../../src/sim/tiers/sim-store.js";
-import { Scene } from "./backup-scene.js";
-import { TIERED } from "./story/tiers.js";
+import { encodeManifest, type Manifest, parseManifest } from "../../src/admin/backup/manifest.ts";
+import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
+import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.ts";
+import { setRetentionHold } from "../../src/admin/retention/retention.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { manifestName } from "../../src/backup/repository.ts";
+import { planRotation } from "../../src/backup/rotation.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
+import type { SimStore } from "../../src/sim/tiers/sim-store.ts";
+import { Scene } from "./backup-scene.ts";
+import { TIERED } from "./story/tiers.ts";
 
 function rangesIn({ logs, missing = [] }: Manifest): string[] {
   return [

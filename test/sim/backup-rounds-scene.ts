@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
-import { Admin } from "../../src/admin/admin.js";
-import { Cutter } from "../../src/admin/backup/cut.js";
-import type { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { createBackup } from "../../src/backup/create.js";
-import { Repository } from "../../src/backup/repository.js";
-import { type Removal, RepositoryWriter } from "../../src/backup/repository-writer.js";
-import { type Choice, openChosen } from "../../src/backup/rounds/choice.js";
-import type { Round } from "../../src/backup/rounds/round.js";
-import { RoundWriter } from "../../src/backup/rounds/round-writer.js";
-import { type RunOptions, runBackup } from "../../src/backup/rounds/run.js";
-import { Timeline } from "../../src/backup/rounds/timeline.js";
-import { Service } from "../../src/backup/service.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { isControl } from "../../src/core/protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../src/core/protocol/records/control.js";
-import { RecordCursor } from "../../src/core/protocol/records/cursor.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
-import type { MemoryStore } from "../support/memory-store.js";
-import { Scene } from "./backup-scene.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { Cutter } from "../../src/admin/backup/cut.ts";
+import type { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { createBackup } from "../../src/backup/create.ts";
+import { Repository } from "../../src/backup/repository.ts";
+import { type Removal, RepositoryWriter } from "../../src/backup/repository-writer.ts";
+import { type Choice, openChosen } from "../../src/backup/rounds/choice.ts";
+import type { Round } from "../../src/backup/rounds/round.ts";
+import { RoundWriter } from "../../src/backup/rounds/round-writer.ts";
+import { type RunOptions, runBackup } from "../../src/backup/rounds/run.ts";
+import { Timeline } from "../../src/backup/rounds/timeline.ts";
+import { Service } from "../../src/backup/service.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { isControl } from "../../src/core/protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../../src/core/protocol/records/control.ts";
+import { RecordCursor } from "../../src/core/protocol/records/cursor.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
+import type { MemoryStore } from "../support/memory-store.ts";
+import { Scene } from "./backup-scene.ts";
 
 export const COMPACTED = {
   "cleanup.policy": "compact",

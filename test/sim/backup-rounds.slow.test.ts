@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { createBackup } from "../../src/backup/create.js";
-import { GRACE_MS } from "../../src/backup/repository-writer.js";
-import { openChosen } from "../../src/backup/rounds/choice.js";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { createBackup } from "../../src/backup/create.ts";
+import { GRACE_MS } from "../../src/backup/repository-writer.ts";
+import { openChosen } from "../../src/backup/rounds/choice.ts";
 import {
   chainName,
   momentText,
@@ -14,14 +14,14 @@ import {
   type Round,
   roundName,
   seal,
-} from "../../src/backup/rounds/round.js";
-import { runBackup } from "../../src/backup/rounds/run.js";
-import { verifyTimeline } from "../../src/backup/rounds/verification.js";
-import { Service } from "../../src/backup/service.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { emptyImage } from "../../src/core/metadata/image.js";
-import { Failure } from "../../src/runtime/failure.js";
-import { COMPACTED, RoundsScene } from "./backup-rounds-scene.js";
+} from "../../src/backup/rounds/round.ts";
+import { runBackup } from "../../src/backup/rounds/run.ts";
+import { verifyTimeline } from "../../src/backup/rounds/verification.ts";
+import { Service } from "../../src/backup/service.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { emptyImage } from "../../src/core/metadata/image.ts";
+import { Failure } from "../../src/runtime/failure.ts";
+import { COMPACTED, RoundsScene } from "./backup-rounds-scene.ts";
 
 const DAY_MS = 86_400_000;
 const verify = async (rounds: RoundsScene): Promise<string[]> =>

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import type { Admin } from "../../src/admin/admin.js";
-import type { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { Backup } from "../../src/backup/backup.js";
-import { type CreateOptions, createBackup } from "../../src/backup/create.js";
-import { Repository } from "../../src/backup/repository.js";
-import { removeBackup } from "../../src/backup/repository-writer.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { SimStore } from "../../src/sim/tiers/sim-store.js";
-import { MemoryStore } from "../support/memory-store.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
-import { WITH_TIERS } from "./story/options.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import type { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { Backup } from "../../src/backup/backup.ts";
+import { type CreateOptions, createBackup } from "../../src/backup/create.ts";
+import { Repository } from "../../src/backup/repository.ts";
+import { removeBackup } from "../../src/backup/repository-writer.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { SimStore } from "../../src/sim/tiers/sim-store.ts";
+import { MemoryStore } from "../support/memory-store.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
+import { WITH_TIERS } from "./story/options.ts";
 
 /** A simulated cluster with tiered storage, and its backups. The topic `orders` is on broker 1. */
 export class Scene {

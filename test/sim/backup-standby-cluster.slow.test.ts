@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { END_MARK, type EndMark, roundName, seal } from "../../src/backup/rounds/round.js";
-import { Service } from "../../src/backup/service.js";
-import { followBackup } from "../../src/backup/standby/follow.js";
-import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/promote.js";
-import { type Site, Standby } from "../../src/backup/standby/standby.js";
-import { nodeConfigFrom } from "../../src/core/config/node-config-from.js";
-import { parseProperties } from "../../src/core/config/properties.js";
-import { STANDARD_AUTHORIZER } from "../../src/core/config/unsupported.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { formatNode, type InitialVoters } from "../../src/core/server/format.js";
-import { Failure } from "../../src/runtime/failure.js";
-import { RoundsScene } from "./backup-rounds-scene.js";
-import { StandbyMachine } from "./standby-machine.js";
+import { END_MARK, type EndMark, roundName, seal } from "../../src/backup/rounds/round.ts";
+import { Service } from "../../src/backup/service.ts";
+import { followBackup } from "../../src/backup/standby/follow.ts";
+import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/promote.ts";
+import { type Site, Standby } from "../../src/backup/standby/standby.ts";
+import { nodeConfigFrom } from "../../src/core/config/node-config-from.ts";
+import { parseProperties } from "../../src/core/config/properties.ts";
+import { STANDARD_AUTHORIZER } from "../../src/core/config/unsupported.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { formatNode, type InitialVoters } from "../../src/core/server/format.ts";
+import { Failure } from "../../src/runtime/failure.ts";
+import { RoundsScene } from "./backup-rounds-scene.ts";
+import { StandbyMachine } from "./standby-machine.ts";
 
 const DYNAMIC = "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=host:9";
 

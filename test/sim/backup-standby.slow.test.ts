@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { deleteTopicAndWait } from "../../src/admin/topics/topics.js";
-import { restoredRecords } from "../../src/backup/restored-records.js";
-import { foundationOf, Moment } from "../../src/backup/rounds/moment.js";
-import { type EndMark, momentText, roundName, seal } from "../../src/backup/rounds/round.js";
-import { Service } from "../../src/backup/service.js";
-import { publish, StagedNode } from "../../src/backup/staging/staged-node.js";
-import { followBackup } from "../../src/backup/standby/follow.js";
-import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/promote.js";
-import { lastReportOf, Standby, savedStateOf } from "../../src/backup/standby/standby.js";
-import { sample } from "../support/variants.js";
-import { COMPACTED, RoundsScene } from "./backup-rounds-scene.js";
-import { Crash, StandbyMachine } from "./standby-machine.js";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { restoredRecords } from "../../src/backup/restored-records.ts";
+import { foundationOf, Moment } from "../../src/backup/rounds/moment.ts";
+import { type EndMark, momentText, roundName, seal } from "../../src/backup/rounds/round.ts";
+import { Service } from "../../src/backup/service.ts";
+import { publish, StagedNode } from "../../src/backup/staging/staged-node.ts";
+import { followBackup } from "../../src/backup/standby/follow.ts";
+import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/promote.ts";
+import { lastReportOf, Standby, savedStateOf } from "../../src/backup/standby/standby.ts";
+import { sample } from "../support/variants.ts";
+import { COMPACTED, RoundsScene } from "./backup-rounds-scene.ts";
+import { Crash, StandbyMachine } from "./standby-machine.ts";
 
 /** Three of these get an index entry. */
 const LARGE = `k=${"x".repeat(2100)}`;

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterStatus } from "../../src/admin/status.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import type { Finding } from "../../src/core/server/health/findings.js";
-import { batchOf } from "../../src/core/storage/testing/batches.js";
-import { BROKER_PORT, CONTROLLER_PORT } from "../../src/sim/broker-program.js";
-import { SteadyLoad } from "../support/steady-load.js";
-import { startCluster } from "./silence-stories.js";
-import type { StoryCluster } from "./story/cluster.js";
-import type { StoryOptions } from "./story/options.js";
-import { topicCreation } from "./story/topics.js";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import type { Finding } from "../../src/core/server/health/findings.ts";
+import { batchOf } from "../../src/core/storage/testing/batches.ts";
+import { BROKER_PORT, CONTROLLER_PORT } from "../../src/sim/broker-program.ts";
+import { SteadyLoad } from "../support/steady-load.ts";
+import { startCluster } from "./silence-stories.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import type { StoryOptions } from "./story/options.ts";
+import { topicCreation } from "./story/topics.ts";
 
 /** Simulated time within which every partition must accept acks=all again, in ms. It leaves clients 2 of 10 s. */
 const BOUND_MS = 8000;

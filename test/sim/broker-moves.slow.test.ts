@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alterConfigs } from "../../src/admin/configs.js";
+import { alterConfigs } from "../../src/admin/configs.ts";
 import {
   electPreferred,
   planMoves,
@@ -8,13 +8,13 @@ import {
   setCordoned,
   surveyBrokers,
   unregisterBroker,
-} from "../../src/admin/reassignments/brokers.js";
-import { cancelMoves, startMoves, throttleRunningMoves } from "../../src/admin/reassignments/execution.js";
-import { waitForMoves } from "../../src/admin/reassignments/progress.js";
-import { fetchRates, releaseThrottles, throttledTopics } from "../../src/admin/reassignments/throttles.js";
-import { drain } from "../../src/cli/reassignments/broker-actions.js";
-import { fillPartitions, movesCluster, ONE_IN_SYNC, recordsOn } from "./moves.js";
-import type { StoryCluster } from "./story/cluster.js";
+} from "../../src/admin/reassignments/brokers.ts";
+import { cancelMoves, startMoves, throttleRunningMoves } from "../../src/admin/reassignments/execution.ts";
+import { waitForMoves } from "../../src/admin/reassignments/progress.ts";
+import { fetchRates, releaseThrottles, throttledTopics } from "../../src/admin/reassignments/throttles.ts";
+import { drain } from "../../src/cli/reassignments/broker-actions.ts";
+import { fillPartitions, movesCluster, ONE_IN_SYNC, recordsOn } from "./moves.ts";
+import type { StoryCluster } from "./story/cluster.ts";
 
 /** Starts a cluster whose topic `t` has 40 records in four partitions on brokers 2, 3 and 4. */
 function withTopic(): StoryCluster {

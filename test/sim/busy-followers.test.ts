@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StoryCluster } from "./story/cluster.js";
+import { StoryCluster } from "./story/cluster.ts";
 
 const MAX_LAG_MS = 3000;
 const BATCH_BYTES = 5000;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CatchUpCheck } from "../../src/core/server/health/catch-up.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NOT_DURABLE } from "./story/options.js";
+import { CatchUpCheck } from "../../src/core/server/health/catch-up.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NOT_DURABLE } from "./story/options.ts";
 
 const properties = { "replica.fetch.max.bytes": "1" };
 

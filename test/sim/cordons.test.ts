@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { StoryCluster } from "./story/cluster.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 function createTopic(cluster: StoryCluster, name: string): string {
   return errorName(cluster.tryCreateTopic(name, { partitions: 1, replicationFactor: 1 }).errorCode);

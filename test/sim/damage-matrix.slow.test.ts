@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sampleSize } from "../support/variants.js";
-import { allCases, coveringSample } from "./damage/cases.js";
-import { runCase } from "./damage/story.js";
+import { sampleSize } from "../support/variants.ts";
+import { allCases, coveringSample } from "./damage/cases.ts";
+import { runCase } from "./damage/story.ts";
 
 // One node's disk is damaged, and nothing that was acknowledged may be lost. By default, a sample of
 // the matrix runs. Environment variables choose other cases:

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MATRIX_BUGS } from "../../src/sim/planted/damage-matrix.js";
-import { allCases, coveringSample } from "./damage/cases.js";
-import { runCase } from "./damage/story.js";
+import { MATRIX_BUGS } from "../../src/sim/planted/damage-matrix.ts";
+import { allCases, coveringSample } from "./damage/cases.ts";
+import { runCase } from "./damage/story.ts";
 
 /** Number of cases that should be enough to find each bug. */
 const CASES = 10;

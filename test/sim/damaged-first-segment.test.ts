@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
-import { StoryCluster } from "./story/cluster.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 test("deleting the records of a sole replica's damaged segment lets readers and a new replica continue", () => {
   const cluster = new StoryCluster().open([1], { "internal.segment.bytes": "500" });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { batchBytes } from "../../src/core/protocol/records/batch.js";
-import { RecordCursor } from "../../src/core/protocol/records/cursor.js";
-import { AcknowledgeType } from "../../src/core/shares/acknowledgements.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
-import { StoryCluster } from "./story/cluster.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { batchBytes } from "../../src/core/protocol/records/batch.ts";
+import { RecordCursor } from "../../src/core/protocol/records/cursor.ts";
+import { AcknowledgeType } from "../../src/core/shares/acknowledgements.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 const { accept, release, reject, gap } = AcknowledgeType;
 const groupId = "workers";

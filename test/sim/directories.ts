@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { PeerLink } from "../../src/core/client/peer-link.js";
-import type { HostPort } from "../../src/core/config/node-config.js";
-import { directoryOf } from "../../src/core/metadata/partition.js";
-import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../src/core/ports/index.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { MOVE_RATE_CONFIG } from "../../src/core/replication/throttles/replication-throttles.js";
-import { CUT_TAIL, DESCRIPTION_FILE } from "../../src/core/storage/retained/copy-folders.js";
-import { StoryCluster } from "./story/cluster.js";
-import type { StoryOptions } from "./story/options.js";
-import { produceRequest } from "./story/records.js";
+import { PeerLink } from "../../src/core/client/peer-link.ts";
+import type { HostPort } from "../../src/core/config/node-config.ts";
+import { directoryOf } from "../../src/core/metadata/partition.ts";
+import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../src/core/ports/index.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { MOVE_RATE_CONFIG } from "../../src/core/replication/throttles/replication-throttles.ts";
+import { CUT_TAIL, DESCRIPTION_FILE } from "../../src/core/storage/retained/copy-folders.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import type { StoryOptions } from "./story/options.ts";
+import { produceRequest } from "./story/records.ts";
 
 /** The log directories. The first has the metadata log, so that both others can fail. */
 const [META, FROM, TO] = ["/data", "/from", "/to"];

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
-import { productionParts, runSeed } from "../../src/sim/index.js";
-import { sampleSize, unlessAllVariants } from "../support/variants.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
+import { productionParts, runSeed } from "../../src/sim/index.ts";
+import { sampleSize, unlessAllVariants } from "../support/variants.ts";
 import {
   assertNoDamage,
   type DiskWatcher,
@@ -18,9 +18,9 @@ import {
   untilIn,
   watchDisk,
   withLog,
-} from "./directories.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO } from "./story/options.js";
+} from "./directories.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO } from "./story/options.ts";
 
 const RECORDS = 24;
 const LISTING = `writeFileAtomically ${TO}/recovery-point-offset-checkpoint`;

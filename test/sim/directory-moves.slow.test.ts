@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { directoryOf } from "../../src/core/metadata/partition.js";
-import { DiskError } from "../../src/core/ports/index.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
+import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { directoryOf } from "../../src/core/metadata/partition.ts";
+import { DiskError } from "../../src/core/ports/index.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
 import {
   assertNoDamage,
   directoryCluster,
@@ -24,10 +24,10 @@ import {
   untilIn,
   watchDisk,
   withLog,
-} from "./directories.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO, NOT_DURABLE } from "./story/options.js";
-import { TIERED, untilOffloaded } from "./story/tiers.js";
+} from "./directories.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO, NOT_DURABLE } from "./story/options.ts";
+import { TIERED, untilOffloaded } from "./story/tiers.ts";
 
 function futurePath(cluster: StoryCluster): string {
   return `${TO}/${cluster.files(1, TO).find((name) => name.endsWith("-future"))}`;

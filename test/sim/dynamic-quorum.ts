@@ -1,12 +1,12 @@
 // A dynamic quorum on simulated nodes, which grows as in docs/guide/moving-partitions.md.
 import assert from "node:assert/strict";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { formatNode } from "../../src/core/server/format.js";
-import { CONTROLLER_PORT } from "../../src/sim/broker-program.js";
-import { readRecords } from "../../src/sim/workload/records.js";
-import { StoryCluster } from "./story/cluster.js";
-import { topicCreation } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { formatNode } from "../../src/core/server/format.ts";
+import { CONTROLLER_PORT } from "../../src/sim/broker-program.ts";
+import { readRecords } from "../../src/sim/workload/records.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { topicCreation } from "./story/topics.ts";
 
 export const SERVERS = "controller.quorum.bootstrap.servers";
 

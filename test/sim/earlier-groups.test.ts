@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GROUP_VERSION } from "../../src/core/metadata/feature-levels.js";
-import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../src/core/protocol/errors.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { EARLIER_DIRECTORY } from "./earlier-directory.js";
-import { StoryCluster } from "./story/cluster.js";
-import { coordinatorOf } from "./story/transactions.js";
+import { GROUP_VERSION } from "../../src/core/metadata/feature-levels.ts";
+import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../../src/core/protocol/errors.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { EARLIER_DIRECTORY } from "./earlier-directory.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { coordinatorOf } from "./story/transactions.ts";
 
 // Tests a data directory from a release that had only classic groups and did not finalize
 // group.version.

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TRANSACTION_COORDINATOR } from "../../src/core/metadata/coordinator-types.js";
-import { TRANSACTION_VERSION } from "../../src/core/metadata/feature-levels.js";
-import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { EARLIER_DIRECTORY } from "./earlier-directory.js";
-import { StoryCluster } from "./story/cluster.js";
-import type { Configs } from "./story/options.js";
-import { additionError, coordinatorOf, partitionAddition, TRANSACTIONAL } from "./story/transactions.js";
+import { TRANSACTION_COORDINATOR } from "../../src/core/metadata/coordinator-types.ts";
+import { TRANSACTION_VERSION } from "../../src/core/metadata/feature-levels.ts";
+import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { EARLIER_DIRECTORY } from "./earlier-directory.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import type { Configs } from "./story/options.ts";
+import { additionError, coordinatorOf, partitionAddition, TRANSACTIONAL } from "./story/transactions.ts";
 
 // Tests data from the last release without transactions. That release did not finalize
 // transaction.version, and let clients create __transaction_state as an ordinary topic.

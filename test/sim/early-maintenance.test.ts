@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batchBytes } from "../../src/core/protocol/records/batch.js";
-import { StoryCluster } from "./story/cluster.js";
+import { batchBytes } from "../../src/core/protocol/records/batch.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const RECORDS = 25;
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { baseOffset, batchesIn, recordCount } from "../../src/core/protocol/records/batch.js";
-import { Scene } from "./backup-scene.js";
-import { StoryCluster } from "./story/cluster.js";
-import { type Configs, ROUND_MS } from "./story/options.js";
-import type { FetchOptions } from "./story/records.js";
-import { untilOffloaded } from "./story/tiers.js";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { baseOffset, batchesIn, recordCount } from "../../src/core/protocol/records/batch.ts";
+import { Scene } from "./backup-scene.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { type Configs, ROUND_MS } from "./story/options.ts";
+import type { FetchOptions } from "./story/records.ts";
+import { untilOffloaded } from "./story/tiers.ts";
 
 const COMPACTED = { "cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0" };
 const PROPERTIES = { "log.cleaner.backoff.ms": "500", "log.retention.check.interval.ms": "500" };

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
-import { StoryCluster } from "./story/cluster.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 test("a node whose metadata directory fails while it shuts down still knows the logs in its other directory", () => {
   const properties = { "log.dirs": "/data,/more", "cordoned.log.dirs": "/data" };

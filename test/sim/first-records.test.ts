@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { StoryCluster } from "./story/cluster.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const TOPICS = 60;
 const MAX_LATENCY_MS = 10;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { StoryCluster } from "./story/cluster.js";
-import { topicCreation } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { topicCreation } from "./story/topics.ts";
 
 const TOPIC = "t";
 const PRODUCER = { producerId: 7, producerEpoch: 0 };

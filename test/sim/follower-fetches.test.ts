@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { batchOf } from "../../src/core/storage/testing/batches.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NOT_DURABLE } from "./story/options.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { batchOf } from "../../src/core/storage/testing/batches.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NOT_DURABLE } from "./story/options.ts";
 
 const FOLLOWERS = [2, 3];
 /** Time in which a response reaches a follower, in ms. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StoryCluster } from "./story/cluster.js";
+import { StoryCluster } from "./story/cluster.ts";
 
 /** Each segment has two batches. */
 const CONFIGS = { "internal.segment.bytes": "500" };

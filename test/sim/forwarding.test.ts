@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { startCluster } from "./silence-stories.js";
-import type { StoryCluster } from "./story/cluster.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { startCluster } from "./silence-stories.ts";
+import type { StoryCluster } from "./story/cluster.ts";
 
 const BROKER = 4;
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { StoryCluster } from "./story/cluster.js";
-import { produceRequest } from "./story/records.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { produceRequest } from "./story/records.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import type { DiskOperation } from "../../src/core/storage/files/forwarding-disk.js";
-import { StoryCluster } from "./story/cluster.js";
-import type { StoryOptions } from "./story/options.js";
-import { topicCreation } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import type { DiskOperation } from "../../src/core/storage/files/forwarding-disk.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import type { StoryOptions } from "./story/options.ts";
+import { topicCreation } from "./story/topics.ts";
 
 const HANG = Number.POSITIVE_INFINITY;
 const FAULT_MS = 30_000;

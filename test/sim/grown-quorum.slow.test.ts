@@ -1,10 +1,10 @@
 // One controller of a dynamic quorum has a bad disk, after the voters have changed.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { decode, encode } from "../../src/core/protocol/codec.js";
-import { readNode } from "../../src/core/server/recovery/node-contents.js";
-import { followSurvivor, rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { decode, encode } from "../../src/core/protocol/codec.ts";
+import { readNode } from "../../src/core/server/recovery/node-contents.ts";
+import { followSurvivor, rebuildFrom } from "../../src/core/server/recovery/quorum-rebuild.ts";
 import {
   addController,
   addressesOf,
@@ -19,8 +19,8 @@ import {
   untilVoter,
   votersOf,
   write,
-} from "./dynamic-quorum.js";
-import { StoryCluster } from "./story/cluster.js";
+} from "./dynamic-quorum.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const KEYS = ["a", "b", "c"];
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { planMoves, setCordoned, surveyBrokers } from "../../src/admin/reassignments/brokers.js";
-import { startMoves } from "../../src/admin/reassignments/execution.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { CAUSES, type Finding, ruleOf } from "../../src/core/server/health/findings.js";
-import { fillPartitions, movesCluster, ONE_IN_SYNC } from "./moves.js";
-import { StoryCluster } from "./story/cluster.js";
-import { PER_SEGMENT, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
-import { ALL_BROKERS, configChange } from "./story/topics.js";
+import { planMoves, setCordoned, surveyBrokers } from "../../src/admin/reassignments/brokers.ts";
+import { startMoves } from "../../src/admin/reassignments/execution.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { CAUSES, type Finding, ruleOf } from "../../src/core/server/health/findings.ts";
+import { fillPartitions, movesCluster, ONE_IN_SYNC } from "./moves.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { PER_SEGMENT, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.ts";
+import { ALL_BROKERS, configChange } from "./story/topics.ts";
 
 /** Returns each finding as its cause and its node. */
 function names(findings: readonly Finding[]): string[] {

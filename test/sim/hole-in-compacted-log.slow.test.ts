@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { type PeerAnswer, PeerBatches } from "../../src/core/replication/repair/peer-batches.js";
-import { batchPlaces, DiskDamage } from "../../src/sim/disk/damage.js";
-import { replaceMethod } from "../../src/sim/planted/plant.js";
-import { StoryCluster } from "./story/cluster.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { type PeerAnswer, PeerBatches } from "../../src/core/replication/repair/peer-batches.ts";
+import { batchPlaces, DiskDamage } from "../../src/sim/disk/damage.ts";
+import { replaceMethod } from "../../src/sim/planted/plant.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const RECORDS = 25;
 const HOLE_START = 10;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
-import { startCluster } from "./silence-stories.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { coordinatorOf } from "./story/transactions.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../src/core/protocol/errors.ts";
+import { startCluster } from "./silence-stories.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { coordinatorOf } from "./story/transactions.ts";
 
 const groupId = "shop";
 const memberId = "bWVtYmVyLW9mLXRoZS1zaG9w";

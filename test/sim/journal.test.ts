@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { checkLogs } from "../../src/core/server/recovery/stored-logs.js";
-import { readInventory } from "../../src/core/storage/inventory/inventory-file.js";
-import { DATA_DIRECTORIES } from "../../src/sim/data-directories.js";
-import { batchPlaces, DiskDamage } from "../../src/sim/disk/damage.js";
-import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
-import { StoryCluster } from "./story/cluster.js";
-import type { Configs } from "./story/options.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { checkLogs } from "../../src/core/server/recovery/stored-logs.ts";
+import { readInventory } from "../../src/core/storage/inventory/inventory-file.ts";
+import { DATA_DIRECTORIES } from "../../src/sim/data-directories.ts";
+import { batchPlaces, DiskDamage } from "../../src/sim/disk/damage.ts";
+import { START_WALL_MS } from "../../src/sim/kernel/simulation.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import type { Configs } from "./story/options.ts";
 
 const [DATA] = DATA_DIRECTORIES;
 const JOURNAL = `${DATA}/holdfast.journal`;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PLANTED_BUGS, type Scenario, scenarioFromSeed } from "../../src/sim/index.js";
-import { Verdict } from "../../src/sim/judge/judge.js";
-import { type Focus, isolatedLeaders } from "../../src/sim/planted/focus.js";
-import { runWithJudgeAlone } from "./judge-alone.js";
+import { PLANTED_BUGS, type Scenario, scenarioFromSeed } from "../../src/sim/index.ts";
+import { Verdict } from "../../src/sim/judge/judge.ts";
+import { type Focus, isolatedLeaders } from "../../src/sim/planted/focus.ts";
+import { runWithJudgeAlone } from "./judge-alone.ts";
 
 const unchanged: Focus = (scenario) => scenario;
 

@@ -1,12 +1,12 @@
-import { ClusterChecker } from "../../src/sim/checkers/cluster-checker.js";
-import { PartitionChecker } from "../../src/sim/checkers/partition-checker.js";
-import { productionParts, type Scenario, Violation, World } from "../../src/sim/index.js";
-import { Verdict } from "../../src/sim/judge/judge.js";
-import type { SimProcess } from "../../src/sim/kernel/process.js";
-import { combineRemovals, replaceMethod } from "../../src/sim/planted/plant.js";
-import { TierChecker } from "../../src/sim/tiers/tier-checker.js";
-import { judgeAllTopics } from "../../src/sim/workload/full-read.js";
-import { Workload } from "../../src/sim/workload/workload.js";
+import { ClusterChecker } from "../../src/sim/checkers/cluster-checker.ts";
+import { PartitionChecker } from "../../src/sim/checkers/partition-checker.ts";
+import { productionParts, type Scenario, Violation, World } from "../../src/sim/index.ts";
+import { Verdict } from "../../src/sim/judge/judge.ts";
+import type { SimProcess } from "../../src/sim/kernel/process.ts";
+import { combineRemovals, replaceMethod } from "../../src/sim/planted/plant.ts";
+import { TierChecker } from "../../src/sim/tiers/tier-checker.ts";
+import { judgeAllTopics } from "../../src/sim/workload/full-read.ts";
+import { Workload } from "../../src/sim/workload/workload.ts";
 
 /** A client that notices a fault gives up silently, and a broker whose assertion fails is restarted. */
 class TolerantWorld extends World {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { startCluster } from "./silence-stories.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { addPartition } from "./story/transactions.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { startCluster } from "./silence-stories.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { addPartition } from "./story/transactions.ts";
 
 /**
  * Sends transactional batches to a leader that must verify them with a coordinator on another

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { StoryCluster } from "./story/cluster.js";
-import { partitionAddition } from "./story/transactions.js";
+import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { partitionAddition } from "./story/transactions.ts";
 
 // A producer that keeps its epoch gives up on an EndTxn request, repeats it on a new connection, and begins its next
 // transaction. Then the first request arrives (KAFKA-17754).

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import type { ConsoleEvent } from "../../src/console/event.js";
-import { Account } from "../../src/learn/lessons/account.js";
-import { CODE_STEPS } from "../../src/learn/lessons/code-steps.js";
-import { proofLines, proofSteps } from "../../src/learn/lessons/proof-steps.js";
-import type { Command } from "../../src/learn/tab/protocol.js";
-import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
+import type { ConsoleEvent } from "../../src/console/event.ts";
+import { Account } from "../../src/learn/lessons/account.ts";
+import { CODE_STEPS } from "../../src/learn/lessons/code-steps.ts";
+import { proofLines, proofSteps } from "../../src/learn/lessons/proof-steps.ts";
+import type { Command } from "../../src/learn/tab/protocol.ts";
+import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.ts";
 
 // Performs the lessons' tasks on a simulated cluster, and checks that the cluster's events complete
 // the steps.

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { StoryCluster } from "./story/cluster.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 /** Returns a cluster whose topic `orders` has one very old record, and is led by broker 1. */
 function start(properties: Record<string, string> = {}): StoryCluster {

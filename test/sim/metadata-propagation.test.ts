@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { PROPAGATION_WAIT_MS } from "../../src/core/server/controller/metadata-propagation.js";
-import { StoryCluster } from "./story/cluster.js";
-import type { StoryOptions } from "./story/options.js";
-import { topicCreation } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { PROPAGATION_WAIT_MS } from "../../src/core/server/controller/metadata-propagation.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import type { StoryOptions } from "./story/options.ts";
+import { topicCreation } from "./story/topics.ts";
 
 /** Longer than a metadata change takes in a healthy simulated cluster, in ms. */
 const PROMPT_MS = 50;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { batchBytes } from "../../src/core/protocol/records/batch.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
-import { StoryCluster } from "./story/cluster.js";
-import { topicCreation } from "./story/topics.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { batchBytes } from "../../src/core/protocol/records/batch.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { topicCreation } from "./story/topics.ts";
 
 const FOLDER = "/data/__cluster_metadata-0";
 const EPOCH_LOW_BYTE = 15;

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterStatus } from "../../src/admin/status.js";
-import { PeerLink } from "../../src/core/client/peer-link.js";
-import { Apis, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { METADATA_TOPIC } from "../../src/core/storage/files/file-names.js";
-import { CONTROLLER_PORT } from "../../src/sim/broker-program.js";
-import { FOREIGN_CLUSTER_ID, MovedAddresses } from "../../src/sim/network/moved-addresses.js";
-import { StoryCluster } from "./story/cluster.js";
-import type { StoryOptions } from "./story/options.js";
-import { topicCreation } from "./story/topics.js";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { PeerLink } from "../../src/core/client/peer-link.ts";
+import { Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { METADATA_TOPIC } from "../../src/core/storage/files/file-names.ts";
+import { CONTROLLER_PORT } from "../../src/sim/broker-program.ts";
+import { FOREIGN_CLUSTER_ID, MovedAddresses } from "../../src/sim/network/moved-addresses.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import type { StoryOptions } from "./story/options.ts";
+import { topicCreation } from "./story/topics.ts";
 
 const addressesOf = new WeakMap<StoryCluster, MovedAddresses>();
 

@@ -1,6 +1,6 @@
-import { isReassigning } from "../../src/core/metadata/partition.js";
-import { StoryCluster } from "./story/cluster.js";
-import { produceRequest } from "./story/records.js";
+import { isReassigning } from "../../src/core/metadata/partition.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { produceRequest } from "./story/records.ts";
 
 export const ONE_IN_SYNC = { "min.insync.replicas": "1" };
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { StoryCluster } from "./story/cluster.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 const CAPACITY = 4_000_000;
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Ports } from "../../src/core/ports/index.js";
-import { formatNode } from "../../src/core/server/format.js";
-import { DEFAULT_STORAGE_CONFIG } from "../../src/core/storage/log-config.js";
-import { LogManager } from "../../src/core/storage/log-manager.js";
-import { StoryCluster } from "./story/cluster.js";
+import type { Ports } from "../../src/core/ports/index.ts";
+import { formatNode } from "../../src/core/server/format.ts";
+import { DEFAULT_STORAGE_CONFIG } from "../../src/core/storage/log-config.ts";
+import { LogManager } from "../../src/core/storage/log-manager.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const PATH = "/srv/kafka/data";
 const NODE = { clusterId: "c2ltdWxhdGVkLWNsdXN0ZA", nodeId: 1 };

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { bootstrapRecords } from "../../src/core/metadata/bootstrap.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { encodeMetadataRecord, type MetadataRecord } from "../../src/core/protocol/metadata-records.js";
-import { batchBytes, lastOffset, partitionLeaderEpoch } from "../../src/core/protocol/records/batch.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { BOOTSTRAP_FILE, encodeBootstrap, FIRST_SNAPSHOT } from "../../src/core/server/bootstrap-file.js";
-import { salvageMetadata } from "../../src/core/server/recovery/metadata-salvage.js";
-import { readStoredMetadata } from "../../src/core/server/stored-metadata.js";
-import { StoryCluster } from "./story/cluster.js";
+import { bootstrapRecords } from "../../src/core/metadata/bootstrap.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { encodeMetadataRecord, type MetadataRecord } from "../../src/core/protocol/metadata-records.ts";
+import { batchBytes, lastOffset, partitionLeaderEpoch } from "../../src/core/protocol/records/batch.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { BOOTSTRAP_FILE, encodeBootstrap, FIRST_SNAPSHOT } from "../../src/core/server/bootstrap-file.ts";
+import { salvageMetadata } from "../../src/core/server/recovery/metadata-salvage.ts";
+import { readStoredMetadata } from "../../src/core/server/stored-metadata.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 /** Written by `kafka-storage.sh format --release-version 4.3 --add-scram …` of Apache Kafka 4.4.0, for the user alice. */
 const SNAPSHOT_OF_4_4 = Buffer.from(

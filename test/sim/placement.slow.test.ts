@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { coordinatorOf } from "../../src/admin/groups/groups.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { productionParts, runScenario, scenarioFromSeed } from "../../src/sim/index.js";
-import { sampleSize } from "../support/variants.js";
-import { StoryCluster } from "./story/cluster.js";
+import { coordinatorOf } from "../../src/admin/groups/groups.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { productionParts, runScenario, scenarioFromSeed } from "../../src/sim/index.ts";
+import { sampleSize } from "../support/variants.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 /** Kills a broker, and returns the replicas and leaders of a topic from before that, and of one from `delayMs` later. */
 async function layoutAfterKill(seed: number, victim: number, delayMs: number): Promise<string[]> {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { PLANTED_BUGS } from "../../src/sim/index.js";
-import { StoryCluster } from "./story/cluster.js";
-import { coordinatorOf, TRANSACTIONAL } from "./story/transactions.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { PLANTED_BUGS } from "../../src/sim/index.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { coordinatorOf, TRANSACTIONAL } from "./story/transactions.ts";
 
 // Random faults need hundreds of seeds to find these planted bugs, so each has a fixed scenario.
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Partition } from "../../src/core/replication/partition.js";
-import { PLANTED_BUGS, productionParts, runScenario, scenarioFor, scenarioFromSeed } from "../../src/sim/index.js";
-import { REPLICAS_FORGET_ALONE } from "../../src/sim/planted/compaction.js";
-import { replaceMethod } from "../../src/sim/planted/plant.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { Partition } from "../../src/core/replication/partition.ts";
+import { PLANTED_BUGS, productionParts, runScenario, scenarioFor, scenarioFromSeed } from "../../src/sim/index.ts";
+import { REPLICAS_FORGET_ALONE } from "../../src/sim/planted/compaction.ts";
+import { replaceMethod } from "../../src/sim/planted/plant.ts";
+import { unlessAllVariants } from "../support/variants.ts";
 
 /** Number of seeds that should be enough to find each bug. planted-stories.slow.test.ts has the rare bugs. */
 const SEEDS = 20;

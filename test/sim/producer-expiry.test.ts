@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { StoryCluster } from "./story/cluster.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 test("an idle producer is forgotten at the first check after producer.id.expiration.ms", () => {
   const properties = { "producer.id.expiration.ms": "4000", "producer.id.expiration.check.interval.ms": "1000" };

@@ -1,13 +1,13 @@
-import { PeerLink } from "../../src/core/client/peer-link.js";
-import type { HostPort } from "../../src/core/config/node-config.js";
-import { NO_LEADER } from "../../src/core/metadata/image.js";
-import { Apis, type RequestOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { batchBytes, partitionLeaderEpoch } from "../../src/core/protocol/records/batch.js";
-import { SegmentScan } from "../../src/core/storage/log-scan.js";
-import { readRecords } from "../../src/sim/workload/records.js";
-import { StoryCluster } from "./story/cluster.js";
-import { produceRequest } from "./story/records.js";
+import { PeerLink } from "../../src/core/client/peer-link.ts";
+import type { HostPort } from "../../src/core/config/node-config.ts";
+import { NO_LEADER } from "../../src/core/metadata/image.ts";
+import { Apis, type RequestOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { batchBytes, partitionLeaderEpoch } from "../../src/core/protocol/records/batch.ts";
+import { SegmentScan } from "../../src/core/storage/log-scan.ts";
+import { readRecords } from "../../src/sim/workload/records.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { produceRequest } from "./story/records.ts";
 
 /** Long enough for every response that can come, but too short for a silent broker to be fenced, in ms. */
 const SETTLE_MS = 50;

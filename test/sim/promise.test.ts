@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { read } from "../house/source.js";
-import { Narrator } from "./promise-narrator.js";
+import { read } from "../house/source.ts";
+import { Narrator } from "./promise-narrator.ts";
 
 const PAGE = "docs/development/replication.md";
 

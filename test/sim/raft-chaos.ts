@@ -1,5 +1,5 @@
-import type { RaftSimNode, RaftWorld } from "./raft-world.js";
-import { configRecord } from "./raft-world.js";
+import type { RaftSimNode, RaftWorld } from "./raft-world.ts";
+import { configRecord } from "./raft-world.ts";
 
 /**
  * Injects random faults while records are proposed, and then heals everything. Throws if an

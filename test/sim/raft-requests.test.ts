@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { METADATA_TOPIC_ID } from "../../src/core/base/uuid.js";
-import { type Api, Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import type { Input } from "../../src/core/protocol/schema.js";
-import { CLUSTER_ID, type RaftSimNode, RaftWorld } from "./raft-world.js";
+import { METADATA_TOPIC_ID } from "../../src/core/base/uuid.ts";
+import { type Api, Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
+import { CLUSTER_ID, type RaftSimNode, RaftWorld } from "./raft-world.ts";
 
 const TOPIC = "__cluster_metadata";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { sampleSize } from "../support/variants.js";
-import { Chaos } from "./raft-chaos.js";
-import { CLUSTER_ID, type RaftSimNode, RaftWorld } from "./raft-world.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { sampleSize } from "../support/variants.ts";
+import { Chaos } from "./raft-chaos.ts";
+import { CLUSTER_ID, type RaftSimNode, RaftWorld } from "./raft-world.ts";
 
 function startWorld(seed: number, controllers: number, initialVoters: number): RaftWorld {
   const world = new RaftWorld(seed, { voters: controllers, initialVoters });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sampleSize } from "../support/variants.js";
-import { Chaos } from "./raft-chaos.js";
-import { RaftWorld } from "./raft-world.js";
+import { sampleSize } from "../support/variants.ts";
+import { Chaos } from "./raft-chaos.ts";
+import { RaftWorld } from "./raft-world.ts";
 
 function startWorld(seed: number, voters: number, observers = 0): RaftWorld {
   const world = new RaftWorld(seed, { voters, observers });

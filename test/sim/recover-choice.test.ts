@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NOT_DURABLE } from "./story/options.js";
+import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NOT_DURABLE } from "./story/options.ts";
 
 test("recover keeps the committed records of a single holder, although another replica has a later epoch", async () => {
   const properties = { ...NOT_DURABLE, "replica.lag.time.max.ms": "30000" };

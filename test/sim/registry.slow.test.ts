@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { ask, ok, type Reply, registryCluster, sendLine } from "../support/simulated-registry.js";
-import { sampleSize } from "../support/variants.js";
-import type { StoryCluster } from "./story/cluster.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { ask, ok, type Reply, registryCluster, sendLine } from "../support/simulated-registry.ts";
+import { sampleSize } from "../support/variants.ts";
+import type { StoryCluster } from "./story/cluster.ts";
 
 const DAY_MS = 86_400_000;
 const SEEDS = Number(process.env.HOLDFAST_REGISTRY_SEEDS ?? sampleSize(4, 200));

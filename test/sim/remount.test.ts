@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterStatus } from "../../src/admin/status.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { batchPlaces, DiskDamage } from "../../src/sim/disk/damage.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO } from "./story/options.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { batchPlaces, DiskDamage } from "../../src/sim/disk/damage.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO } from "./story/options.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 const SEGMENT = "/data/t-0/00000000000000000000.log";
 

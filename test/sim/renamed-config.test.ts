@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConfigResource } from "../../src/core/metadata/image.js";
-import { StoryCluster } from "./story/cluster.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { ConfigResource } from "../../src/core/metadata/image.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 const REMOVED = "holdfast.unread.answers.max.bytes";
 

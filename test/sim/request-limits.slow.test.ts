@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Api, ListenerKind } from "../../src/core/protocol/apis.js";
-import { sample, sampleSize } from "../support/variants.js";
-import { countWork } from "./limits/work-counter.js";
+import type { Api, ListenerKind } from "../../src/core/protocol/apis.ts";
+import { sample, sampleSize } from "../support/variants.ts";
+import { countWork } from "./limits/work-counter.ts";
 
 // Sends every API that a node serves with each array long and each value at its limits.
 
 // Only code that is loaded after the counter has started is counted.
-const { listenersOf } = await import("../../src/core/server/front/handler.js");
-const { HANDLERS } = await import("../../src/core/server/handlers/registry.js");
-const { fieldsOf, LIMITS } = await import("./limits/requests.js");
-const { Target } = await import("./limits/target.js");
+const { listenersOf } = await import("../../src/core/server/front/handler.ts");
+const { HANDLERS } = await import("../../src/core/server/handlers/registry.ts");
+const { fieldsOf, LIMITS } = await import("./limits/requests.ts");
+const { Target } = await import("./limits/target.ts");
 
 const SMALL = sampleSize(100, 1000);
 const LARGE = 10 * SMALL;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alterConfigs, parseResource } from "../../src/admin/configs.js";
-import { unregisterBroker } from "../../src/admin/reassignments/brokers.js";
-import { restoredRecords } from "../../src/backup/restored-records.js";
-import { movesCluster, ONE_IN_SYNC } from "./moves.js";
+import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
+import { unregisterBroker } from "../../src/admin/reassignments/brokers.ts";
+import { restoredRecords } from "../../src/backup/restored-records.ts";
+import { movesCluster, ONE_IN_SYNC } from "./moves.ts";
 
 test("a restore that renumbers the brokers renumbers their configs, and drops those of a departed one", async () => {
   const cluster = movesCluster();

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterStatus } from "../../src/admin/status.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
-import { StoryCluster } from "./story/cluster.js";
-import { topicCreation } from "./story/topics.js";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { topicCreation } from "./story/topics.ts";
 
 /** Lets nodes 2 and 3 continue without what 1 and 2 have committed. Then node 1 tries to return. */
 function revertAndReturn(cluster: StoryCluster): void {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StoryCluster } from "./story/cluster.js";
+import { StoryCluster } from "./story/cluster.ts";
 
 const FAULTS: Record<string, (cluster: StoryCluster, id: number) => void> = {
   "is killed": (cluster, id) => cluster.kill(id),

@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import type { ReadRecord } from "../../src/admin/records/record-reader.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { searchRecords } from "../../src/admin/search/search-records.js";
-import { searchStep } from "../../src/admin/search/search-step.js";
+import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import type { ReadRecord } from "../../src/admin/records/record-reader.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { searchRecords } from "../../src/admin/search/search-records.ts";
+import { searchStep } from "../../src/admin/search/search-step.ts";
 import {
   type SearchState,
   type StepRequest,
   type StepResult,
   steppedSearch,
-} from "../../src/admin/search/stepped-search.js";
-import { createTopic, deleteTopicAndWait, describeTopics } from "../../src/admin/topics/topics.js";
-import type { SearchRequest } from "../../src/console/record-search.js";
-import type { Message, SearchRange } from "../../src/console/shapes.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
+} from "../../src/admin/search/stepped-search.ts";
+import { createTopic, deleteTopicAndWait, describeTopics } from "../../src/admin/topics/topics.ts";
+import type { SearchRequest } from "../../src/console/record-search.ts";
+import type { Message, SearchRange } from "../../src/console/shapes.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
 
 const RECORDS = 9000;
 let simulated: SimulatedConsole;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterStatus } from "../../src/admin/status.js";
-import { checkStaticConfigs } from "../../src/cli/doctor/config-checks.js";
-import { BROKER_PORT } from "../../src/sim/broker-program.js";
-import { StoryCluster } from "./story/cluster.js";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { checkStaticConfigs } from "../../src/cli/doctor/config-checks.ts";
+import { BROKER_PORT } from "../../src/sim/broker-program.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const TIMEOUTS = {
   "broker.session.timeout.ms": "8000",

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { startCluster } from "./silence-stories.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { topicCreation } from "./story/topics.js";
-import { coordinatorOf } from "./story/transactions.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { startCluster } from "./silence-stories.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { topicCreation } from "./story/topics.ts";
+import { coordinatorOf } from "./story/transactions.ts";
 
 const groupId = "shop";
 const PARTITIONS = [0, 1, 2];

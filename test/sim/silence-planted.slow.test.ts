@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StallDetector } from "../../src/core/client/liveness-probe.js";
-import { ControllerState } from "../../src/core/metadata/controller/state.js";
-import { AwakeClock } from "../../src/core/raft/awake-clock.js";
-import { MajorityGate } from "../../src/core/raft/majority-gate.js";
-import { EpochElection } from "../../src/core/raft/states/epoch-election.js";
-import { FollowerContacts } from "../../src/core/replication/follower-contacts.js";
-import { Partition } from "../../src/core/replication/partition.js";
-import { combineRemovals, replaceMethod } from "../../src/sim/planted/plant.js";
+import { StallDetector } from "../../src/core/client/liveness-probe.ts";
+import { ControllerState } from "../../src/core/metadata/controller/state.ts";
+import { AwakeClock } from "../../src/core/raft/awake-clock.ts";
+import { MajorityGate } from "../../src/core/raft/majority-gate.ts";
+import { EpochElection } from "../../src/core/raft/states/epoch-election.ts";
+import { FollowerContacts } from "../../src/core/replication/follower-contacts.ts";
+import { Partition } from "../../src/core/replication/partition.ts";
+import { combineRemovals, replaceMethod } from "../../src/sim/planted/plant.ts";
 import {
   completesWhenFollowerIsFenced,
   distrustsIsolatedController,
@@ -16,7 +16,7 @@ import {
   redirectsProducers,
   replacesSilentQuorumLeader,
   toleratesCommonStall,
-} from "./silence-stories.js";
+} from "./silence-stories.ts";
 
 /** Replaces a property of `FollowerContacts` with a fixed value. */
 function replaceContact(name: "isIsolated" | "silentBrokers", value: unknown): () => void {

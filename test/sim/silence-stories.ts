@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { registration, TestReplicas } from "../../src/core/replication/replica-manager.test.support.js";
-import { WorldEvent } from "../../src/sim/kernel/simulation.js";
-import { SteadyLoad } from "../support/steady-load.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NOT_DURABLE, type StoryOptions } from "./story/options.js";
-import { coordinatorOf, TRANSACTIONAL } from "./story/transactions.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { registration, TestReplicas } from "../../src/core/replication/replica-manager.test.support.ts";
+import { WorldEvent } from "../../src/sim/kernel/simulation.ts";
+import { SteadyLoad } from "../support/steady-load.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NOT_DURABLE, type StoryOptions } from "./story/options.ts";
+import { coordinatorOf, TRANSACTIONAL } from "./story/transactions.ts";
 
 /**
  * Maximum time, in ms, from a fault until a retrying client gets a record acknowledged in each

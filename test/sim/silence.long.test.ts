@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
 import {
   BOUND_MS,
   completesWhenFollowerDies,
@@ -18,7 +18,7 @@ import {
   startCluster,
   toleratesCommonStall,
   toleratesSingleStalls,
-} from "./silence-stories.js";
+} from "./silence-stories.ts";
 
 test("a pending produce completes when a follower that is catching up dies", completesWhenFollowerDies);
 test(

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { RecordPorts } from "../../src/admin/client/client-runtime.js";
-import { recordsIn } from "../../src/admin/records/fetch-records.js";
-import { productionParts, runScenario } from "../../src/sim/index.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
-import { type Fault, scenarioWithoutMoves, withSkippedTime } from "../../src/sim/scenario.js";
-import { withCompaction } from "../../src/sim/scenario-compaction.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NOT_DURABLE } from "./story/options.js";
+import type { RecordPorts } from "../../src/admin/client/client-runtime.ts";
+import { recordsIn } from "../../src/admin/records/fetch-records.ts";
+import { productionParts, runScenario } from "../../src/sim/index.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
+import { type Fault, scenarioWithoutMoves, withSkippedTime } from "../../src/sim/scenario.ts";
+import { withCompaction } from "../../src/sim/scenario-compaction.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NOT_DURABLE } from "./story/options.ts";
 
 const DAY_MINUTES = 24 * 60;
 

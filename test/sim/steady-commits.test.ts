@@ -1,9 +1,9 @@
 // Times are virtual, so they count the syncs that a commit waits for.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FollowerSession } from "../../src/core/replication/fetcher/follower-session.js";
-import { replaceMethod } from "../../src/sim/planted/plant.js";
-import { percentile, SteadyTraffic, TOPIC } from "./steady-traffic.js";
+import { FollowerSession } from "../../src/core/replication/fetcher/follower-session.ts";
+import { replaceMethod } from "../../src/sim/planted/plant.ts";
+import { percentile, SteadyTraffic, TOPIC } from "./steady-traffic.ts";
 
 const VOLUME = { syncMs: 2, syncsPerSecond: 3000 };
 const JOURNAL = "/data/holdfast.journal";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import type { SimDisk } from "../../src/sim/disk/sim-disk.js";
-import { WorldEvent } from "../../src/sim/kernel/simulation.js";
-import { StoryCluster } from "./story/cluster.js";
-import { coordinatorOf, TRANSACTIONAL } from "./story/transactions.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import type { SimDisk } from "../../src/sim/disk/sim-disk.ts";
+import { WorldEvent } from "../../src/sim/kernel/simulation.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { coordinatorOf, TRANSACTIONAL } from "./story/transactions.ts";
 
 /** A network volume, which serves syncs side by side. */
 export interface Volume {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DiskError } from "../../src/core/ports/index.js";
-import { StoryCluster } from "./story/cluster.js";
+import { DiskError } from "../../src/core/ports/index.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 /** Starts a controller, which is node 1, and the brokers 2 and 3. Broker 2 leads the only partition. */
 function clusterWith(properties: Readonly<Record<string, string>>): StoryCluster {

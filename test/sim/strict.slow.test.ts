@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { productionParts, runScenario, scenarioFromSeed } from "../../src/sim/index.js";
-import { sampleSize } from "../support/variants.js";
-import { StoryCluster } from "./story/cluster.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { productionParts, runScenario, scenarioFromSeed } from "../../src/sim/index.ts";
+import { sampleSize } from "../support/variants.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 function startCluster(isStrict: boolean): StoryCluster {
   return new StoryCluster({ properties: { "holdfast.strict": String(isStrict) } }).boot();

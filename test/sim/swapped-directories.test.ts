@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StoryCluster } from "./story/cluster.js";
+import { StoryCluster } from "./story/cluster.ts";
 
 test("a node starts after it has written one directory's inventory into the other, as with swapped mounts", () => {
   const cluster = new StoryCluster({ properties: { "log.dirs": "/data,/more" } }).open([2, 1, 3]);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readLink, writeLink } from "../../src/learn/tab/link.js";
-import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
-import { sample } from "../support/variants.js";
+import { readLink, writeLink } from "../../src/learn/tab/link.ts";
+import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.ts";
+import { sample } from "../support/variants.ts";
 
 // Plays every move of each chapter on simulated brokers, as the page does.
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import type { GroupListing } from "../../src/admin/groups/groups.js";
-import type { CopyList } from "../../src/admin/undo-reports.js";
-import type { StoryBase } from "../../src/console/event.js";
-import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
+import type { GroupListing } from "../../src/admin/groups/groups.ts";
+import type { CopyList } from "../../src/admin/undo-reports.ts";
+import type { StoryBase } from "../../src/console/event.ts";
+import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.ts";
 
 // Tests which changes the console's server undoes at the end of a lesson, and which it leaves in
 // place.

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { challengeHint, tellChallenge } from "../../src/learn/flow/challenge.js";
-import { messagesOf, tellFrame } from "../../src/learn/flow/election.js";
-import { type Move, readRunLink, SAFE_SETTINGS, type Settings, writeRunLink } from "../../src/learn/flow/run.js";
-import { stallReason } from "../../src/learn/flow/stall.js";
-import { FIRST_SETTINGS, STEPS } from "../../src/learn/flow/steps.js";
-import type { FlowView } from "../../src/learn/flow/view.js";
-import { recordElection } from "../../src/learn/tab/flow/election.js";
-import { FlowWorld } from "../../src/learn/tab/flow/world.js";
-import { sample } from "../support/variants.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { challengeHint, tellChallenge } from "../../src/learn/flow/challenge.ts";
+import { messagesOf, tellFrame } from "../../src/learn/flow/election.ts";
+import { type Move, readRunLink, SAFE_SETTINGS, type Settings, writeRunLink } from "../../src/learn/flow/run.ts";
+import { stallReason } from "../../src/learn/flow/stall.ts";
+import { FIRST_SETTINGS, STEPS } from "../../src/learn/flow/steps.ts";
+import type { FlowView } from "../../src/learn/flow/view.ts";
+import { recordElection } from "../../src/learn/tab/flow/election.ts";
+import { FlowWorld } from "../../src/learn/tab/flow/world.ts";
+import { sample } from "../support/variants.ts";
 
 const SEEDS = sample([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12], 2);
 

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { RebalanceReport } from "../../src/admin/groups/group-rebalance-report.js";
-import type { ConsoleEvent } from "../../src/console/event.js";
+import type { RebalanceReport } from "../../src/admin/groups/group-rebalance-report.ts";
+import type { ConsoleEvent } from "../../src/console/event.ts";
 import {
   buildGroupStates,
   currentPhase,
   observedAnswer,
   type Phase,
   partitionOwners,
-} from "../../src/learn/lessons/protocols.js";
-import { readLink, writeLink } from "../../src/learn/tab/link.js";
-import { SERVING_US } from "../../src/learn/tab/protocol.js";
-import { TabWorld } from "../../src/learn/tab/tab-world.js";
+} from "../../src/learn/lessons/protocols.ts";
+import { readLink, writeLink } from "../../src/learn/tab/link.ts";
+import { SERVING_US } from "../../src/learn/tab/protocol.ts";
+import { TabWorld } from "../../src/learn/tab/tab-world.ts";
 
 // Plays the lesson about the group protocols on simulated brokers, as its page does.
 

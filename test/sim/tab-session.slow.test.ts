@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { FromWorker, Script, ToWorker } from "../../src/learn/tab/protocol.js";
-import { TabSession } from "../../src/learn/tab/session.js";
+import type { FromWorker, Script, ToWorker } from "../../src/learn/tab/protocol.ts";
+import { TabSession } from "../../src/learn/tab/session.ts";
 
 type MessageOf<T extends FromWorker["type"]> = Extract<FromWorker, { type: T }>;
 

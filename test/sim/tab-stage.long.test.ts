@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
-import { type Chapter, type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
-import { quorum, twice } from "../../src/learn/chapters/machines.js";
-import { group, half, queue } from "../../src/learn/chapters/programs.js";
-import { accountOf } from "../../src/learn/story/chapter-account.js";
-import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
+import type { ConsoleEvent, StoryBase } from "../../src/console/event.ts";
+import { type Chapter, type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.ts";
+import { quorum, twice } from "../../src/learn/chapters/machines.ts";
+import { group, half, queue } from "../../src/learn/chapters/programs.ts";
+import { accountOf } from "../../src/learn/story/chapter-account.ts";
+import { chapterTexts } from "../../src/learn/story/chapter-telling.ts";
 import {
   buildConsumerView,
   buildCopyView,
   buildLogView,
   findWatermark,
   newestPerOffset,
-} from "../../src/learn/story/log-cells.js";
-import { buildPicture } from "../../src/learn/story/pictures/pictures.js";
-import type { Story } from "../../src/learn/story/story.js";
-import { answerQuestions } from "../../src/learn/story/telling.js";
-import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
-import { logOn } from "../support/simulated-logs.js";
+} from "../../src/learn/story/log-cells.ts";
+import { buildPicture } from "../../src/learn/story/pictures/pictures.ts";
+import type { Story } from "../../src/learn/story/story.ts";
+import { answerQuestions } from "../../src/learn/story/telling.ts";
+import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.ts";
+import { logOn } from "../support/simulated-logs.ts";
 
 // Plays every move of every chapter. After each move, compares the scene with the files on the
 // brokers' disks, including those of brokers that are down, and with the partition's metadata.

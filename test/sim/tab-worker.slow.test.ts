@@ -6,13 +6,13 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { gzipSync } from "node:zlib";
-import { movesUpTo } from "../../src/learn/chapters/chapter.js";
-import { queue } from "../../src/learn/chapters/programs.js";
-import { readLink } from "../../src/learn/tab/link.js";
-import type { FromWorker } from "../../src/learn/tab/protocol.js";
-import { root } from "../house/source.js";
-import { ChapterPlayer, SIMULATED_CHAPTERS } from "../support/chapter-player.js";
-import { sample } from "../support/variants.js";
+import { movesUpTo } from "../../src/learn/chapters/chapter.ts";
+import { queue } from "../../src/learn/chapters/programs.ts";
+import { readLink } from "../../src/learn/tab/link.ts";
+import type { FromWorker } from "../../src/learn/tab/protocol.ts";
+import { root } from "../house/source.ts";
+import { ChapterPlayer, SIMULATED_CHAPTERS } from "../support/chapter-player.ts";
+import { sample } from "../support/variants.ts";
 
 /**
  * Maximum compressed size of the worker, in bytes. The worker is the largest download of a first

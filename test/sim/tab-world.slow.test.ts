@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../src/console/event.js";
-import { Partition } from "../../src/core/replication/partition.js";
-import type { Command } from "../../src/learn/tab/protocol.js";
-import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
+import type { ConsoleEvent } from "../../src/console/event.ts";
+import { Partition } from "../../src/core/replication/partition.ts";
+import type { Command } from "../../src/learn/tab/protocol.ts";
+import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.ts";
 
 const FRAME_US = 16_667;
 const END_US = 4_000_000;

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alterConfigs } from "../../src/admin/configs.js";
-import { startMoves, throttleRunningMoves } from "../../src/admin/reassignments/execution.js";
-import { removeThrottles } from "../../src/admin/reassignments/throttles.js";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import { startMoves, throttleRunningMoves } from "../../src/admin/reassignments/execution.ts";
+import { removeThrottles } from "../../src/admin/reassignments/throttles.ts";
 import {
   THROTTLE_CONFIGS,
   THROTTLE_SIDES,
   type ThrottleSide,
-} from "../../src/core/replication/throttles/replication-throttles.js";
-import { productionParts, runScenario } from "../../src/sim/index.js";
-import { scenarioWithoutMoves, withMoves } from "../../src/sim/scenario.js";
-import { sample } from "../support/variants.js";
-import { fillPartitions, isMoving, movesCluster, ONE_IN_SYNC, recordsOn } from "./moves.js";
-import type { StoryCluster } from "./story/cluster.js";
+} from "../../src/core/replication/throttles/replication-throttles.ts";
+import { productionParts, runScenario } from "../../src/sim/index.ts";
+import { scenarioWithoutMoves, withMoves } from "../../src/sim/scenario.ts";
+import { sample } from "../support/variants.ts";
+import { fillPartitions, isMoving, movesCluster, ONE_IN_SYNC, recordsOn } from "./moves.ts";
+import type { StoryCluster } from "./story/cluster.ts";
 
 /** Starts a cluster whose topic `t` has `count` partitions, on the brokers that `replicasOf` returns. */
 function withTopic(count: number, replicasOf: (partition: number) => number[] = () => [2, 3]): StoryCluster {

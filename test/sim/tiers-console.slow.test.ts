@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { RecordReader } from "../../src/admin/records/record-reader.js";
-import type { TopicReport } from "../../src/admin/reports.js";
-import { describeTopicsWithTiers, withTiers } from "../../src/admin/topics/tiers.js";
-import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
-import type { Message, TopicDetail } from "../../src/console/shapes.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { REMOTE_METADATA_TOPIC } from "../../src/core/config/tiered-storage.js";
-import { SimStore } from "../../src/sim/tiers/sim-store.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
-import { ROUND_MS, WITH_TIERS } from "./story/options.js";
-import { TIERED } from "./story/tiers.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { RecordReader } from "../../src/admin/records/record-reader.ts";
+import type { TopicReport } from "../../src/admin/reports.ts";
+import { describeTopicsWithTiers, withTiers } from "../../src/admin/topics/tiers.ts";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.ts";
+import type { Message, TopicDetail } from "../../src/console/shapes.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { REMOTE_METADATA_TOPIC } from "../../src/core/config/tiered-storage.ts";
+import { SimStore } from "../../src/sim/tiers/sim-store.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
+import { ROUND_MS, WITH_TIERS } from "./story/options.ts";
+import { TIERED } from "./story/tiers.ts";
 
 // Tests what the console and `topic describe` report about tiers. The tests share one cluster, in this order.
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { productionParts, runSeed } from "../../src/sim/index.js";
-import { sampleSize } from "../support/variants.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO } from "./story/options.js";
-import { PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
+import { productionParts, runSeed } from "../../src/sim/index.ts";
+import { sampleSize } from "../support/variants.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO } from "./story/options.ts";
+import { PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.ts";
 
 interface Work {
   /** Makes the work due on a broker whose offsets 0 to 19 are only remote, and 20 to 29 only local. */

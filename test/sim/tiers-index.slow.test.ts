@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { RemoteRetention } from "../../src/core/tiers/remote-retention.js";
-import { replaceMethod } from "../../src/sim/planted/plant.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO } from "./story/options.js";
-import { PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { RemoteRetention } from "../../src/core/tiers/remote-retention.ts";
+import { replaceMethod } from "../../src/sim/planted/plant.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO } from "./story/options.ts";
+import { PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.ts";
 
 const INDEX = "__remote_log_metadata";
 

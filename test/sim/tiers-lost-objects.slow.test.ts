@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StoryCluster } from "./story/cluster.js";
-import { ROUND_MS } from "./story/options.js";
-import { storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
+import type { StoryCluster } from "./story/cluster.ts";
+import { ROUND_MS } from "./story/options.ts";
+import { storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.ts";
 
 const BOTH_TIERS = { ...TIERED, "local.retention.bytes": "-2" };
 

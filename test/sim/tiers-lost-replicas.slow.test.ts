@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { BROKER_PORT } from "../../src/sim/broker-program.js";
-import { DiskDamage } from "../../src/sim/disk/damage.js";
-import type { SimDisk } from "../../src/sim/disk/sim-disk.js";
-import { rebuildQuorum } from "./deletion/incidents.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO, NOT_DURABLE, ROUND_MS } from "./story/options.js";
-import { electBehindStore, PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { BROKER_PORT } from "../../src/sim/broker-program.ts";
+import { DiskDamage } from "../../src/sim/disk/damage.ts";
+import type { SimDisk } from "../../src/sim/disk/sim-disk.ts";
+import { rebuildQuorum } from "./deletion/incidents.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO, NOT_DURABLE, ROUND_MS } from "./story/options.ts";
+import { electBehindStore, PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 const INDEX = "__remote_log_metadata";
 

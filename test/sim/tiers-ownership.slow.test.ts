@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { planTakeover } from "../../src/admin/recovery/store-takeover.js";
-import type { Disk } from "../../src/core/ports/index.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO, ROUND_MS } from "./story/options.js";
-import { copyStore, PER_SEGMENT, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { planTakeover } from "../../src/admin/recovery/store-takeover.ts";
+import type { Disk } from "../../src/core/ports/index.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO, ROUND_MS } from "./story/options.ts";
+import { copyStore, PER_SEGMENT, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 const TAKEOVER = "holdfast.remote.store.takeover";
 

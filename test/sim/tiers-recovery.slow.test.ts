@@ -3,17 +3,17 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { after, test } from "node:test";
-import type { Plan } from "../../src/backup/bucket/plan.js";
-import type { Recovery } from "../../src/backup/bucket/recovery.js";
-import { prepareRecovery, type RecoveryOptions } from "../../src/backup/bucket/takeover.js";
-import { restoreCluster } from "../../src/backup/restore.js";
-import { SeededRandom } from "../../src/core/base/random.js";
-import type { Timers } from "../../src/core/ports/index.js";
-import type { RemoteStore } from "../../src/core/ports/remote-store.js";
-import type { Tiers } from "../../src/core/tiers/tiers.js";
-import { sampleSize } from "../support/variants.js";
-import { StoryCluster } from "./story/cluster.js";
-import { NO_UNDO, ROUND_MS, type StoryOptions } from "./story/options.js";
+import type { Plan } from "../../src/backup/bucket/plan.ts";
+import type { Recovery } from "../../src/backup/bucket/recovery.ts";
+import { prepareRecovery, type RecoveryOptions } from "../../src/backup/bucket/takeover.ts";
+import { restoreCluster } from "../../src/backup/restore.ts";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import type { Timers } from "../../src/core/ports/index.ts";
+import type { RemoteStore } from "../../src/core/ports/remote-store.ts";
+import type { Tiers } from "../../src/core/tiers/tiers.ts";
+import { sampleSize } from "../support/variants.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { NO_UNDO, ROUND_MS, type StoryOptions } from "./story/options.ts";
 import {
   copyStore,
   electBehindStore,
@@ -22,7 +22,7 @@ import {
   TIERED,
   tieredCluster,
   untilOffloaded,
-} from "./story/tiers.js";
+} from "./story/tiers.ts";
 
 const OTHER_ID = "b3RoZXItY2x1c3Rlci1pZA";
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-recovery-"));

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import type { Partition } from "../../src/core/replication/partition.js";
-import type { ReplicaManager } from "../../src/core/replication/replica-manager.js";
-import { ProducerState } from "../../src/core/storage/producers/producer-state.js";
-import { RemoteSegments, type Span } from "../../src/core/tiers/remote-segments.js";
-import { START_WALL_MS } from "../../src/sim/kernel/simulation.js";
-import { replaceMethod } from "../../src/sim/planted/plant.js";
-import { sampleSize } from "../support/variants.js";
-import type { StoryCluster } from "./story/cluster.js";
-import { type Configs, NO_UNDO, ROUND_MS } from "./story/options.js";
-import { electBehindStore, PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.js";
-import { ALL_BROKERS } from "./story/topics.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import type { Partition } from "../../src/core/replication/partition.ts";
+import type { ReplicaManager } from "../../src/core/replication/replica-manager.ts";
+import { ProducerState } from "../../src/core/storage/producers/producer-state.ts";
+import { RemoteSegments, type Span } from "../../src/core/tiers/remote-segments.ts";
+import { START_WALL_MS } from "../../src/sim/kernel/simulation.ts";
+import { replaceMethod } from "../../src/sim/planted/plant.ts";
+import { sampleSize } from "../support/variants.ts";
+import type { StoryCluster } from "./story/cluster.ts";
+import { type Configs, NO_UNDO, ROUND_MS } from "./story/options.ts";
+import { electBehindStore, PER_SEGMENT, storedSegments, TIERED, tieredCluster, untilOffloaded } from "./story/tiers.ts";
+import { ALL_BROKERS } from "./story/topics.ts";
 
 const [MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING] = [-3, -4, -5, -6];
 

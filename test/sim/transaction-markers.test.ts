@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { StoryCluster } from "./story/cluster.js";
-import { addPartition, coordinatorOf, TRANSACTIONAL } from "./story/transactions.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { StoryCluster } from "./story/cluster.ts";
+import { addPartition, coordinatorOf, TRANSACTIONAL } from "./story/transactions.ts";
 
 test("a marker that was sent to a vanished leader goes to the next leader as soon as there is one", () => {
   // With one replica, the coordinator's decision does not wait for the vanished broker.

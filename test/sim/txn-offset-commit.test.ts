@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis, type RequestOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { StoryCluster } from "./story/cluster.js";
+import { Apis, type RequestOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const PROPERTIES = {
   "offsets.topic.replication.factor": "1",

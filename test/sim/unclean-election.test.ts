@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StoryCluster } from "./story/cluster.js";
+import { StoryCluster } from "./story/cluster.ts";
 
 test("after an unclean election, a returning replica sets aside records above its stored high watermark", () => {
   const cluster = new StoryCluster({ nodes: 3, controllers: 1 }).boot();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { StoryCluster } from "./story/cluster.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { StoryCluster } from "./story/cluster.ts";
 
 const BROKER = 4;
 const FORMER = 9;

@@ -6,15 +6,15 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Admin } from "../../src/admin/admin.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { METADATA_TOPIC } from "../../src/core/storage/files/file-names.js";
-import { until } from "../support/cluster.js";
-import type { ExchangeClient } from "../support/exchange-client.js";
-import { sample } from "../support/variants.js";
-import { CLIENTS } from "./steady-clients.js";
-import { KINDS, startCluster, type TestCluster } from "./test-clusters.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { METADATA_TOPIC } from "../../src/core/storage/files/file-names.ts";
+import { until } from "../support/cluster.ts";
+import type { ExchangeClient } from "../support/exchange-client.ts";
+import { sample } from "../support/variants.ts";
+import { CLIENTS } from "./steady-clients.ts";
+import { KINDS, startCluster, type TestCluster } from "./test-clusters.ts";
 
 const { HOLDFAST_STALL_SECONDS: seconds = "25", HOLDFAST_STALL_CAUSE: cause = "pauses" } = process.env;
 /** The lists have no common divisor of their lengths, so a long run has every pause before every gap. */

@@ -3,10 +3,10 @@
 // library logs. When its standard input ends, it reads the remaining records and exits.
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { ExchangeClient } from "../support/exchange-client.js";
-import { steadyJavaClient } from "../support/java.js";
-import { repositoryRoot } from "../support/repository.js";
-import { pythonClients, pythonPath } from "../support/tools.js";
+import { ExchangeClient } from "../support/exchange-client.ts";
+import { steadyJavaClient } from "../support/java.ts";
+import { repositoryRoot } from "../support/repository.ts";
+import { pythonClients, pythonPath } from "../support/tools.ts";
 
 export const CLIENTS: Readonly<Record<string, (args: readonly string[]) => Promise<ExchangeClient>>> = {
   java: steadyJavaClient,
@@ -15,7 +15,7 @@ export const CLIENTS: Readonly<Record<string, (args: readonly string[]) => Promi
     return ExchangeClient.start("python3", [script, ...args], pythonPath(await pythonClients()));
   },
   async kafkajs(args) {
-    const script = fileURLToPath(new URL("steady-kafkajs.js", import.meta.url));
+    const script = fileURLToPath(new URL("steady-kafkajs.ts", import.meta.url));
     return ExchangeClient.start(process.execPath, [script, ...args]);
   },
 };

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { pathToFileURL } from "node:url";
-import { repositoryRoot } from "../support/repository.js";
+import { repositoryRoot } from "../support/repository.ts";
 
 const HOLDFAST = join(repositoryRoot(), "bin", "holdfast.js");
 const LIBRARY = pathToFileURL(join(repositoryRoot(), "esm", "index.js")).href;

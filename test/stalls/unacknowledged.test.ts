@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { test } from "node:test";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { encodeRequest } from "../../src/core/protocol/frames.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { Holdfast } from "../../src/embedded/holdfast.js";
-import { block } from "../../src/runtime/time/block.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { encodeRequest } from "../../src/core/protocol/frames.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { Holdfast } from "../../src/embedded/holdfast.ts";
+import { block } from "../../src/runtime/time/block.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
 
 test("records with acks=0 are stored if their producer sends them and disconnects during a stall", async () => {
   await using cluster = await Holdfast.start({ topics: [{ name: "orders", partitions: 1 }] });

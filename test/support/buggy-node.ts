@@ -1,19 +1,19 @@
-import { assert } from "../../src/core/base/assert.js";
-import type { ReplayedRecord } from "../../src/core/coordinator/shard.js";
-import { ShardLoader } from "../../src/core/coordinator/shard-loader.js";
-import { GroupShard } from "../../src/core/groups/group-shard.js";
-import { FetchOperation } from "../../src/core/replication/operations/fetch-operation.js";
-import { Request } from "../../src/core/server/front/request.js";
-import { SharePartition } from "../../src/core/shares/share-partition.js";
-import { Compaction } from "../../src/core/storage/compaction/compaction.js";
-import { Log } from "../../src/core/storage/log.js";
-import { LogManager } from "../../src/core/storage/log-manager.js";
-import { LogReader } from "../../src/core/storage/log-reader.js";
-import { Segment } from "../../src/core/storage/segment.js";
-import { RemoteReader } from "../../src/core/tiers/remote-reader.js";
-import { SegmentCopier } from "../../src/core/tiers/segment-copier.js";
-import { serveNode } from "../../src/runtime/process/serve-node.js";
-import { replaceMethod } from "../../src/sim/planted/plant.js";
+import { assert } from "../../src/core/base/assert.ts";
+import type { ReplayedRecord } from "../../src/core/coordinator/shard.ts";
+import { ShardLoader } from "../../src/core/coordinator/shard-loader.ts";
+import { GroupShard } from "../../src/core/groups/group-shard.ts";
+import { FetchOperation } from "../../src/core/replication/operations/fetch-operation.ts";
+import { Request } from "../../src/core/server/front/request.ts";
+import { SharePartition } from "../../src/core/shares/share-partition.ts";
+import { Compaction } from "../../src/core/storage/compaction/compaction.ts";
+import { Log } from "../../src/core/storage/log.ts";
+import { LogManager } from "../../src/core/storage/log-manager.ts";
+import { LogReader } from "../../src/core/storage/log-reader.ts";
+import { Segment } from "../../src/core/storage/segment.ts";
+import { RemoteReader } from "../../src/core/tiers/remote-reader.ts";
+import { SegmentCopier } from "../../src/core/tiers/segment-copier.ts";
+import { serveNode } from "../../src/runtime/process/serve-node.ts";
+import { replaceMethod } from "../../src/sim/planted/plant.ts";
 
 // Runs a node with a bug in each kind of job, which a name or a value triggers. The last argument is its config file.
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
-import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
+import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.ts";
+import type { ConsoleEvent, StoryBase } from "../../src/console/event.ts";
 import {
   assignRoles,
   type Chapter,
@@ -8,15 +8,15 @@ import {
   lessonTopicName,
   type Move,
   movesOf,
-} from "../../src/learn/chapters/chapter.js";
-import { EVERY_CHAPTER, isPlayable } from "../../src/learn/chapters/chapters.js";
-import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
-import { Play } from "../../src/learn/story/play.js";
-import { Story } from "../../src/learn/story/story.js";
-import { writeLink } from "../../src/learn/tab/link.js";
-import { type Command, type Script, SERVING_US } from "../../src/learn/tab/protocol.js";
-import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
-import { RELEASE } from "../../src/runtime/release.js";
+} from "../../src/learn/chapters/chapter.ts";
+import { EVERY_CHAPTER, isPlayable } from "../../src/learn/chapters/chapters.ts";
+import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.ts";
+import { Play } from "../../src/learn/story/play.ts";
+import { Story } from "../../src/learn/story/story.ts";
+import { writeLink } from "../../src/learn/tab/link.ts";
+import { type Command, type Script, SERVING_US } from "../../src/learn/tab/protocol.ts";
+import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.ts";
+import { RELEASE } from "../../src/runtime/release.ts";
 
 /** The chapters that simulated brokers can play. */
 export const SIMULATED_CHAPTERS: readonly Chapter[] = EVERY_CHAPTER.filter((chapter) => isPlayable(chapter, true));

@@ -1,5 +1,5 @@
-import { alterConfigs, describeConfigs } from "../../src/admin/configs.js";
-import { type RunningCluster, until, withAdmin } from "./cluster.js";
+import { alterConfigs, describeConfigs } from "../../src/admin/configs.ts";
+import { type RunningCluster, until, withAdmin } from "./cluster.ts";
 
 /** Sets the configs of a client metrics subscription, and waits until a broker has them. */
 export function subscribeToMetrics(

@@ -1,13 +1,13 @@
-import { Admin } from "../../src/admin/admin.js";
-import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
-import { pause } from "../../src/admin/readiness.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
-import { DEFAULT_OPTIONS, LocalCluster, type LocalClusterOptions } from "../../src/cluster/local-cluster.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { chooseKafkaJvm } from "./kafka-jvm.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.ts";
+import { pause } from "../../src/admin/readiness.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.ts";
+import { DEFAULT_OPTIONS, LocalCluster, type LocalClusterOptions } from "../../src/cluster/local-cluster.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { chooseKafkaJvm } from "./kafka-jvm.ts";
 
 /**
  * Engine under test. With HOLDFAST_TEST_ENGINE=kafka, the same tests run on Apache Kafka, which

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { engine } from "./cluster.js";
-import { type Outcome, type Running, startMain } from "./main-process.js";
-import { runMain } from "./run-main.js";
+import { engine } from "./cluster.ts";
+import { type Outcome, type Running, startMain } from "./main-process.ts";
+import { runMain } from "./run-main.ts";
 
 /**
  * Runs commands as a shell would. The commands use their own runtime directory, so that they do not

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Acl, createAcl, deleteAcls, describeAcls } from "../../src/admin/access/acls.js";
-import type { Right } from "../../src/admin/access/rights.js";
-import { Admin } from "../../src/admin/admin.js";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { until } from "./cluster.js";
-import type { Outcome } from "./main-process.js";
-import { runMain } from "./run-main.js";
+import { type Acl, createAcl, deleteAcls, describeAcls } from "../../src/admin/access/acls.ts";
+import type { Right } from "../../src/admin/access/rights.ts";
+import { Admin } from "../../src/admin/admin.ts";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { until } from "./cluster.ts";
+import type { Outcome } from "./main-process.ts";
+import { runMain } from "./run-main.ts";
 
 const PLAIN_MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const READY_TIMEOUT_MS = 180_000;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Right, rightText } from "../../src/admin/access/rights.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { writeBatch } from "../../src/sim/workload/records.js";
-import { until } from "./cluster.js";
-import { COMMAND_CASES, type CommandCase } from "./command-cases.js";
-import type { CommandTarget } from "./command-target.js";
-import { documentedRights } from "./documented-rights.js";
-import { sample } from "./variants.js";
+import { type Right, rightText } from "../../src/admin/access/rights.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { writeBatch } from "../../src/sim/workload/records.ts";
+import { until } from "./cluster.ts";
+import { COMMAND_CASES, type CommandCase } from "./command-cases.ts";
+import type { CommandTarget } from "./command-target.ts";
+import { documentedRights } from "./documented-rights.ts";
+import { sample } from "./variants.ts";
 
 export interface TargetTraits {
   /** Release of Apache Kafka whose APIs the brokers offer, such as "3.9". */

@@ -25,7 +25,7 @@ const port = parentPort as MessagePort;
 let runs = 0;
 
 port.on("message", async ({ entry = "cli", args, env, input }: Command) => {
-  const program = new URL(`../../lib/${entry}.js`, import.meta.url);
+  const program = new URL(`../../dist/lib/${entry}.js`, import.meta.url);
   process.argv = [process.execPath, program.pathname, ...args];
   for (const name of Object.keys(process.env)) delete process.env[name];
   for (const [name, value] of Object.entries(env)) if (value !== undefined) process.env[name] = value;

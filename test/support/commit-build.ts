@@ -1,9 +1,9 @@
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { withRegistryAccess } from "./registry-access.js";
-import { repositoryRoot } from "./repository.js";
-import { CACHE } from "./tools.js";
+import { withRegistryAccess } from "./registry-access.ts";
+import { repositoryRoot } from "./repository.ts";
+import { CACHE } from "./tools.ts";
 
 /**
  * A build of Holdfast: this working tree's, or an earlier commit's for comparisons and upgrades.

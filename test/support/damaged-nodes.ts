@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { electLeaders } from "../../src/admin/topics/elections.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
-import { metaProperties, newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { corruptLog } from "../../src/cluster/faults/corrupt-log.js";
-import type { CorruptionSpec } from "../../src/cluster/faults/corruption.js";
-import { produceRecords, readRecords } from "../../src/embedded/records.js";
-import { NodeDisk } from "../../src/runtime/disk/disk.js";
-import { FAULTS_VARIABLE } from "../../src/runtime/faults/fault-state.js";
-import { leaderOf, until, untilInSync, withAdmin } from "./cluster.js";
-import { freePorts, NodeGroup } from "./node-group.js";
+import { electLeaders } from "../../src/admin/topics/elections.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.ts";
+import { metaProperties, newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { corruptLog } from "../../src/cluster/faults/corrupt-log.ts";
+import type { CorruptionSpec } from "../../src/cluster/faults/corruption.ts";
+import { produceRecords, readRecords } from "../../src/embedded/records.ts";
+import { NodeDisk } from "../../src/runtime/disk/disk.ts";
+import { FAULTS_VARIABLE } from "../../src/runtime/faults/fault-state.ts";
+import { leaderOf, until, untilInSync, withAdmin } from "./cluster.ts";
+import { freePorts, NodeGroup } from "./node-group.ts";
 
 export const TOPIC = "orders";
 export const NODES = [1, 2, 3];

@@ -1,14 +1,14 @@
-import type { Admin } from "../../src/admin/admin.js";
-import type { BrokerLink } from "../../src/admin/client/broker-link.js";
-import type { RecordPorts } from "../../src/admin/client/client-runtime.js";
-import { type Selection, type Survey, surveyLetters } from "../../src/admin/dead-letters/letters.js";
-import type { LetterState, ResendReport } from "../../src/admin/dead-letters/reports.js";
-import { type ResendOptions, resendLetters } from "../../src/admin/dead-letters/resend.js";
-import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { searchRecords } from "../../src/admin/search/search-records.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { Apis } from "../../src/core/protocol/apis.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import type { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import type { RecordPorts } from "../../src/admin/client/client-runtime.ts";
+import { type Selection, type Survey, surveyLetters } from "../../src/admin/dead-letters/letters.ts";
+import type { LetterState, ResendReport } from "../../src/admin/dead-letters/reports.ts";
+import { type ResendOptions, resendLetters } from "../../src/admin/dead-letters/resend.ts";
+import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { searchRecords } from "../../src/admin/search/search-records.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
 
 interface Failed {
   readonly value: string;

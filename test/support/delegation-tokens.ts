@@ -1,6 +1,6 @@
-import { Admin } from "../../src/admin/admin.js";
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import type { Api, RequestOf, ResponseOf } from "../../src/core/protocol/apis.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import type { Api, RequestOf, ResponseOf } from "../../src/core/protocol/apis.ts";
 
 const MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/access/rights.js";
-import { repositoryRoot } from "./repository.js";
+import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/access/rights.ts";
+import { repositoryRoot } from "./repository.ts";
 
 export interface DocumentedRights {
   readonly required: readonly Right[];

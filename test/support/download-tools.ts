@@ -1,11 +1,11 @@
-import { testJars } from "../kafka-tests/harness.js";
-import { RELEASES } from "../kafka-tests/releases.js";
-import { jarsOf } from "../kafka-versions/kafka-node.js";
-import { frameworkJars } from "./java.js";
-import { kafkaJvm } from "./kafka-jvm.js";
-import { previousKafkaHome } from "./previous-kafka.js";
-import { goProgram, npmPackage, pythonClients } from "./tools.js";
-import { typeScriptTools } from "./typescript-tools.js";
+import { testJars } from "../kafka-tests/harness.ts";
+import { RELEASES } from "../kafka-tests/releases.ts";
+import { jarsOf } from "../kafka-versions/kafka-node.ts";
+import { frameworkJars } from "./java.ts";
+import { kafkaJvm } from "./kafka-jvm.ts";
+import { previousKafkaHome } from "./previous-kafka.ts";
+import { goProgram, npmPackage, pythonClients } from "./tools.ts";
+import { typeScriptTools } from "./typescript-tools.ts";
 
 // A program that fills the tests' cache for the stages of `.ci/run` in its arguments, or for all. Tests download what
 // they lack themselves, but several files would then download the same tools at the same time.

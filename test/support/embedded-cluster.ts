@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { type BrokerHandle, Holdfast, type HoldfastError, type HoldfastEvent } from "../../src/index.js";
-import { kafkaJs } from "./kafkajs.js";
+import { type BrokerHandle, Holdfast, type HoldfastError, type HoldfastEvent } from "../../src/index.ts";
+import { kafkaJs } from "./kafkajs.ts";
 
 type Kafka = ReturnType<typeof kafkaJs>;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { type Damage, Holdfast } from "../../src/index.js";
+import { type Damage, Holdfast } from "../../src/index.ts";
 
 const BROKERS = [1, 2, 3];
 const topic = "orders";

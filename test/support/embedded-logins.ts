@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import kafkajs from "kafkajs";
-import { type AclSpec, type ClientSettings, Holdfast, type Login } from "../../src/index.js";
+import { type AclSpec, type ClientSettings, Holdfast, type Login } from "../../src/index.ts";
 
 /** A password with characters that must be escaped in JAAS lines and properties files. */
 const PASSWORD = 'a "b" \\c;\nü';

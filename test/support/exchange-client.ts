@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import type { Acknowledged, Read } from "./history.js";
+import type { Acknowledged, Read } from "./history.ts";
 
 /**
  * A test program that uses a Kafka client, in its own process. The programs of all languages take

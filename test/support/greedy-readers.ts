@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
-import { concatBytes } from "../../src/core/base/bytes.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { encodeRequest } from "../../src/core/protocol/frames.js";
+import { concatBytes } from "../../src/core/base/bytes.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { encodeRequest } from "../../src/core/protocol/frames.ts";
 
 const BYTES = 50 * 1048576;
 

@@ -1,6 +1,6 @@
-import type { Admin } from "../../src/admin/admin.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
-import { Apis } from "../../src/core/protocol/apis.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { callCoordinator } from "../../src/admin/groups/groups.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
 
 /**
  * Sends one ConsumerGroupHeartbeat for a member that owns no partitions, and returns the member

@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
-import type { Api } from "../../src/core/protocol/apis.js";
-import { decodeResponse, encodeRequest, FrameReader } from "../../src/core/protocol/frames.js";
-import type { Input } from "../../src/core/protocol/schema.js";
+import type { Api } from "../../src/core/protocol/apis.ts";
+import { decodeResponse, encodeRequest, FrameReader } from "../../src/core/protocol/frames.ts";
+import type { Input } from "../../src/core/protocol/schema.ts";
 
 /**
  * Timeout for a response, in ms. A broker that does not respond in time is treated as having closed

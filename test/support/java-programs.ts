@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { copyWithMaven, runProgram } from "../../src/cluster/engines/kafka.js";
-import { repositoryRoot } from "./repository.js";
-import { CACHE, createOnce, toolSkipReason } from "./tools.js";
+import { copyWithMaven, runProgram } from "../../src/cluster/engines/kafka.ts";
+import { repositoryRoot } from "./repository.ts";
+import { CACHE, createOnce, toolSkipReason } from "./tools.ts";
 
 /** The `java` command, with flags for short runs. */
 export const JAVA = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"];

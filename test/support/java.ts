@@ -3,13 +3,13 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { type Artifact, copyWithMaven, kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
-import { ExchangeClient } from "./exchange-client.js";
-import { kafkaJvm } from "./kafka-jvm.js";
-import { PREVIOUS_KAFKA_VERSION } from "./previous-kafka.js";
-import { repositoryRoot } from "./repository.js";
-import { CACHE, createOnce } from "./tools.js";
+import { type Artifact, copyWithMaven, kafkaJars, runProgram } from "../../src/cluster/engines/kafka.ts";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.ts";
+import { ExchangeClient } from "./exchange-client.ts";
+import { kafkaJvm } from "./kafka-jvm.ts";
+import { PREVIOUS_KAFKA_VERSION } from "./previous-kafka.ts";
+import { repositoryRoot } from "./repository.ts";
+import { CACHE, createOnce } from "./tools.ts";
 
 /**
  * Runs one of Apache Kafka's tools, or a class of this project, to completion. If it fails, throws

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
-import { DEFAULT_OPTIONS, LocalCluster } from "../../src/cluster/local-cluster.js";
-import { CACHE, createOnce } from "./tools.js";
+import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.ts";
+import { DEFAULT_OPTIONS, LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { CACHE, createOnce } from "./tools.ts";
 
 /** JVM flags for short parallel runs: a small heap, and only the fast compiler. */
 const FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];

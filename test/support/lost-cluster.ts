@@ -4,19 +4,19 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import kafkajs from "kafkajs";
-import type { Plan } from "../../src/backup/bucket/plan.js";
+import type { Plan } from "../../src/backup/bucket/plan.ts";
 import {
   brokerSettings,
   clientSettings,
   newSecurity,
   securityProperties,
-} from "../../src/cluster/security/cluster-security.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { until } from "./cluster.js";
-import type { CommandLine } from "./command-line.js";
-import { freePorts, NodeGroup } from "./node-group.js";
-import { askRegistry, ORDER_SCHEMA, registerSchema } from "./registry-requests.js";
-import { EAGER_TIERS, LIMIT_MS } from "./tiered-storage.js";
+} from "../../src/cluster/security/cluster-security.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { until } from "./cluster.ts";
+import type { CommandLine } from "./command-line.ts";
+import { freePorts, NodeGroup } from "./node-group.ts";
+import { askRegistry, ORDER_SCHEMA, registerSchema } from "./registry-requests.ts";
+import { EAGER_TIERS, LIMIT_MS } from "./tiered-storage.ts";
 
 export type RecoveryReport = Pick<Plan, "clusterId" | "partitions" | "problems"> & {
   readonly recoveredClusterId: string | null;

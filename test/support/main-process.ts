@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 
 /** Path of the `holdfast` command, which runs the bundle that users get. */
-export const MAIN = fileURLToPath(new URL("../../../bin/holdfast.js", import.meta.url));
+export const MAIN = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
 
 export interface Outcome {
   readonly code: number | null;

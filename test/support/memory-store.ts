@@ -1,4 +1,4 @@
-import type { BackupStore } from "../../src/backup/store.js";
+import type { BackupStore } from "../../src/backup/store.ts";
 
 /** Keeps backups in memory, and lets a test act in the middle of one. */
 export class MemoryStore implements BackupStore {

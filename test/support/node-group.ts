@@ -2,20 +2,20 @@ import assert from "node:assert/strict";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BrokerProcess } from "../../src/cluster/broker-process.js";
-import type { BrokerCommand, EngineName } from "../../src/cluster/engine.js";
-import { KafkaEngine } from "../../src/cluster/engines/kafka.js";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { Guardian } from "../../src/cluster/guardian.js";
-import type { BrokerPlan } from "../../src/cluster/plan.js";
-import { choosePorts } from "../../src/cluster/port-plan.js";
-import { formatProperties } from "../../src/core/config/properties.js";
-import { type RunningCluster, until } from "./cluster.js";
-import { chooseKafkaJvm } from "./kafka-jvm.js";
-import { MAIN, type Outcome } from "./main-process.js";
-import { PREVIOUS_KAFKA_VERSION, withPreviousKafka } from "./previous-kafka.js";
-import { runMain } from "./run-main.js";
+import { BrokerProcess } from "../../src/cluster/broker-process.ts";
+import type { BrokerCommand, EngineName } from "../../src/cluster/engine.ts";
+import { KafkaEngine } from "../../src/cluster/engines/kafka.ts";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.ts";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { Guardian } from "../../src/cluster/guardian.ts";
+import type { BrokerPlan } from "../../src/cluster/plan.ts";
+import { choosePorts } from "../../src/cluster/port-plan.ts";
+import { formatProperties } from "../../src/core/config/properties.ts";
+import { type RunningCluster, until } from "./cluster.ts";
+import { chooseKafkaJvm } from "./kafka-jvm.ts";
+import { MAIN, type Outcome } from "./main-process.ts";
+import { PREVIOUS_KAFKA_VERSION, withPreviousKafka } from "./previous-kafka.ts";
+import { runMain } from "./run-main.ts";
 
 /** A node that runs from its own properties file. */
 export interface NodeSpec {

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
 import {
   type ClientSettings,
   type ClusterSecurity,
   clientSettings,
-} from "../../src/cluster/security/cluster-security.js";
+} from "../../src/cluster/security/cluster-security.ts";
 import {
   javaOAuth,
   kafkajsProvider,
   librdkafkaOAuth,
   TOKEN_PROBLEMS,
   type TokenProblem,
-} from "../../src/cluster/security/oauth-clients.js";
-import type { TokenIssuer, TokenSpec } from "../../src/cluster/security/token-issuer.js";
-import { makeTopic, startCluster } from "./cluster.js";
-import { type ForeignIssuer, startOidcProvider } from "./oidc-provider.js";
-import { sample, unlessAllVariants } from "./variants.js";
+} from "../../src/cluster/security/oauth-clients.ts";
+import type { TokenIssuer, TokenSpec } from "../../src/cluster/security/token-issuer.ts";
+import { makeTopic, startCluster } from "./cluster.ts";
+import { type ForeignIssuer, startOidcProvider } from "./oidc-provider.ts";
+import { sample, unlessAllVariants } from "./variants.ts";
 
 export interface OAuthLogin extends ClientSettings {
   readonly bootstrapServers: string;

@@ -2,7 +2,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { OAuthSettings } from "../../src/cluster/security/oauth-clients.js";
+import type { OAuthSettings } from "../../src/cluster/security/oauth-clients.ts";
 
 /** An issuer that other people wrote, on loopback. Its tokens are signed with RS256. */
 export interface ForeignIssuer {

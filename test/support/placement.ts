@@ -1,4 +1,4 @@
-import type { Holdfast } from "../../src/index.js";
+import type { Holdfast } from "../../src/index.ts";
 
 /** Describes the leaders of the topics "orders:3" and "invoices", and the coordinators of ids that change with each call. */
 export async function layoutOf(cluster: Holdfast, prefix = ""): Promise<string> {

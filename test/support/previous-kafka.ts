@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { brokerArtifacts, copyWithMaven } from "../../src/cluster/engines/kafka.js";
-import { chooseKafkaJvm } from "./kafka-jvm.js";
-import { CACHE, createOnce } from "./tools.js";
+import { brokerArtifacts, copyWithMaven } from "../../src/cluster/engines/kafka.ts";
+import { chooseKafkaJvm } from "./kafka-jvm.ts";
+import { CACHE, createOnce } from "./tools.ts";
 
 /** The release of Apache Kafka whose feature levels a new cluster of Holdfast has. */
 export const PREVIOUS_KAFKA_VERSION = "4.3.1";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import type { ClientSettings } from "../../src/cluster/security/cluster-security.js";
+import type { ClientSettings } from "../../src/cluster/security/cluster-security.ts";
 
 /** The settings in the banner of `up --secure`, as a user would paste them. */
 export interface PrintedSettings {

@@ -1,9 +1,9 @@
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { Failure } from "../../src/runtime/failure.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { Failure } from "../../src/runtime/failure.ts";
 
 export interface OneProduce {
   readonly acks: -1 | 0 | 1;

@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { until } from "./cluster.js";
-import { withRegistryAccess } from "./registry-access.js";
-import { repositoryRoot } from "./repository.js";
+import { until } from "./cluster.ts";
+import { withRegistryAccess } from "./registry-access.ts";
+import { repositoryRoot } from "./repository.ts";
 
 /** Reason to skip tests that look for processes; false if they can run. */
 export const skipWithoutProc =

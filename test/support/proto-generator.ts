@@ -1,4 +1,4 @@
-import { SeededRandom } from "../../src/core/base/random.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
 
 /** The file `units.proto`, which declares custom options for the generated files. */
 export const UNITS_PROTO = `syntax = "proto2"; package acme;

@@ -1,6 +1,6 @@
 import { type DescField, type DescMessage, type JsonObject, type JsonValue, ScalarType } from "@bufbuild/protobuf";
 import { FeatureSet_FieldPresence } from "@bufbuild/protobuf/wkt";
-import type { SeededRandom } from "../../src/core/base/random.js";
+import type { SeededRandom } from "../../src/core/base/random.ts";
 
 const WELL_KNOWN: Readonly<Record<string, JsonValue[]>> = {
   Timestamp: ["1970-01-01T00:00:00Z", "0001-01-01T00:00:00.000000001Z", "2026-01-31T13:00:00.5+01:00"],

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { Holdfast } from "../../src/index.js";
-import { runProtoc } from "./protoc.js";
-import { askRegistry } from "./registry-requests.js";
+import { Holdfast } from "../../src/index.ts";
+import { runProtoc } from "./protoc.ts";
+import { askRegistry } from "./registry-requests.ts";
 
 const UNITS = `syntax = "proto3"; package acme; import "google/protobuf/descriptor.proto";
   message Unit { string name = 1; double scale = 2; } extend google.protobuf.FieldOptions { Unit unit = 50001; }`;

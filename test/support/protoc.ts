@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { fromBinary } from "@bufbuild/protobuf";
 import { type FileDescriptorSet, FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { condaPackage, toolSkipReason } from "./tools.js";
+import { condaPackage, toolSkipReason } from "./tools.ts";
 
 /** The `skip` option of a test that needs protoc. Debian's is too old for editions, so it comes from conda-forge. */
 export const withoutProtoc: string | false = toolSkipReason("micromamba", "--version");

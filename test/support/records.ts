@@ -1,8 +1,8 @@
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import type { Isolation } from "../../src/admin/records/isolation.js";
-import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
-import { RecordReader } from "../../src/admin/records/record-reader.js";
-import { type RunningCluster, until, withAdmin } from "./cluster.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import type { Isolation } from "../../src/admin/records/isolation.ts";
+import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.ts";
+import { RecordReader } from "../../src/admin/records/record-reader.ts";
+import { type RunningCluster, until, withAdmin } from "./cluster.ts";
 
 /** Timeout for starting a program on a busy machine, in ms. */
 export const WAIT_MS = 240_000;

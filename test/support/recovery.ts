@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import type { TestContext } from "node:test";
-import type { ClusterStatus, RecoveryReport } from "../../src/admin/reports.js";
-import { engine } from "./cluster.js";
-import { type Outcome, startMain } from "./main-process.js";
-import { freePorts, NodeGroup, type NodeSpec } from "./node-group.js";
+import type { ClusterStatus, RecoveryReport } from "../../src/admin/reports.ts";
+import { engine } from "./cluster.ts";
+import { type Outcome, startMain } from "./main-process.ts";
+import { freePorts, NodeGroup, type NodeSpec } from "./node-group.ts";
 
 export const skip = engine === "holdfast" ? false : "needs Holdfast's own commands";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { brokerRegistryUrls } from "../../src/cluster/registry/registry-port.js";
-import { Holdfast } from "../../src/index.js";
-import { startCluster, untilInSync } from "./cluster.js";
-import { registerSchema } from "./registry-requests.js";
+import { brokerRegistryUrls } from "../../src/cluster/registry/registry-port.ts";
+import { Holdfast } from "../../src/index.ts";
+import { startCluster, untilInSync } from "./cluster.ts";
+import { registerSchema } from "./registry-requests.ts";
 
 const FORMATS = ["avro", "protobuf", "json"];
 const TOPICS = FORMATS.map((name) => ({

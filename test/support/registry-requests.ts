@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { exchange, type HttpResponse } from "../../src/runtime/http/http-exchange.js";
+import { exchange, type HttpResponse } from "../../src/runtime/http/http-exchange.ts";
 
 export const ORDER_SCHEMA = '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}';
 

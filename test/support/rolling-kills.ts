@@ -1,8 +1,8 @@
-import { coordinatorOf } from "../../src/admin/groups/groups.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { untilInSync, withAdmin } from "./cluster.js";
-import { untilCommitted } from "./records.js";
-import { sample } from "./variants.js";
+import { coordinatorOf } from "../../src/admin/groups/groups.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { untilInSync, withAdmin } from "./cluster.ts";
+import { untilCommitted } from "./records.ts";
+import { sample } from "./variants.ts";
 
 /**
  * Returns the brokers that a test of transactions kills in turn: the coordinator of the

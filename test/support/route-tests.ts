@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/access/rights.js";
-import { ClusterPages } from "../../src/console/server/cluster-pages.js";
-import { Target } from "../../src/console/server/target.js";
-import type { CommandTarget } from "./command-target.js";
-import type { TargetTraits } from "./command-tests.js";
+import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/access/rights.ts";
+import { ClusterPages } from "../../src/console/server/cluster-pages.ts";
+import { Target } from "../../src/console/server/target.ts";
+import type { CommandTarget } from "./command-target.ts";
+import type { TargetTraits } from "./command-tests.ts";
 
 /** Routes that stream without end, or that query other services than the brokers. */
 const OTHER_ROUTES = /^\/api\/(events|subjects|connector)|\/connectors$/;

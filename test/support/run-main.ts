@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
-import type { Command, Reply } from "./command-thread.js";
-import { type Outcome, startMain } from "./main-process.js";
+import type { Command, Reply } from "./command-thread.ts";
+import { type Outcome, startMain } from "./main-process.ts";
 
 /**
  * Commands that are only clients of a cluster. The others start processes, lock directories or
@@ -35,7 +35,7 @@ export function runMain(
 }
 
 export function runInThread(command: Command): Promise<Outcome> {
-  const thread = idle.pop() ?? new Worker(new URL("command-thread.js", import.meta.url), { execArgv: [] });
+  const thread = idle.pop() ?? new Worker(new URL("command-thread.ts", import.meta.url), { execArgv: [] });
   thread.ref();
   return new Promise((resolve, reject) => {
     const onExit = (code: number): void =>

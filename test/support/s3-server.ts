@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseS3Location } from "../../src/backup/s3-location.js";
-import { S3Client } from "../../src/runtime/objects/s3-client.js";
-import { until } from "./cluster.js";
-import { freePorts } from "./node-group.js";
-import { condaPackage } from "./tools.js";
+import { parseS3Location } from "../../src/backup/s3-location.ts";
+import { S3Client } from "../../src/runtime/objects/s3-client.ts";
+import { until } from "./cluster.ts";
+import { freePorts } from "./node-group.ts";
+import { condaPackage } from "./tools.ts";
 
 const VERSION = "4.18";
 export const S3_KEYS = { accessKeyId: "test-key", secretAccessKey: "test-secret" };

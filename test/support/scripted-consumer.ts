@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { Admin } from "../../src/admin/admin.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
-import { encodeAssignment, encodeSubscription } from "../../src/core/client/consumer-protocol.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { callCoordinator } from "../../src/admin/groups/groups.ts";
+import { encodeAssignment, encodeSubscription } from "../../src/core/client/consumer-protocol.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
 
 export const PROTOCOLS = ["classic", "classic-static", "consumer", "consumer-static", "manual"] as const;
 export type Protocol = (typeof PROTOCOLS)[number];

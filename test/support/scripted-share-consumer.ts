@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { Admin } from "../../src/admin/admin.js";
-import type { BrokerLink } from "../../src/admin/client/broker-link.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { until } from "./cluster.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import type { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import { callCoordinator } from "../../src/admin/groups/groups.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { until } from "./cluster.ts";
 
 /** A member of a share group that sends each request when the test says so. It reads partition 0 of one topic. */
 export class ScriptedShareConsumer {

@@ -1,8 +1,8 @@
-import type { Admin } from "../../src/admin/admin.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
-import { Apis, type RequestOf } from "../../src/core/protocol/apis.js";
-import { errorName } from "../../src/core/protocol/errors.js";
-import { until } from "./cluster.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { callCoordinator } from "../../src/admin/groups/groups.ts";
+import { Apis, type RequestOf } from "../../src/core/protocol/apis.ts";
+import { errorName } from "../../src/core/protocol/errors.ts";
+import { until } from "./cluster.ts";
 
 type Heartbeat = RequestOf<typeof Apis.StreamsGroupHeartbeat>;
 

@@ -1,9 +1,9 @@
-import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { newUuid } from "../../src/cluster/engines/meta-properties.js";
-import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
-import { javaOAuth, type OAuthSettings, oauthBrokerProperties } from "../../src/cluster/security/oauth-clients.js";
-import { freePorts, NodeGroup, type NodeSpec } from "./node-group.js";
-import type { Shape } from "./shapes.js";
+import { securedRuntime } from "../../src/admin/client/client-security.ts";
+import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.ts";
+import { javaOAuth, type OAuthSettings, oauthBrokerProperties } from "../../src/cluster/security/oauth-clients.ts";
+import { freePorts, NodeGroup, type NodeSpec } from "./node-group.ts";
+import type { Shape } from "./shapes.ts";
 
 type Listener = "CLIENTS" | "INTERNAL" | "CONTROLLER";
 type Properties = Record<string, string>;

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { alterConfigs } from "../../src/admin/configs.js";
-import { describeGroup } from "../../src/admin/groups/group-description.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { SHARE_COORDINATOR } from "../../src/core/metadata/coordinator-types.js";
-import { leaderOf, makeTopic, restartStopped, startCluster, until, withAdmin } from "./cluster.js";
-import type { ExchangeClient } from "./exchange-client.js";
-import type { Read } from "./history.js";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import { describeGroup } from "../../src/admin/groups/group-description.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
+import { SHARE_COORDINATOR } from "../../src/core/metadata/coordinator-types.ts";
+import { leaderOf, makeTopic, restartStopped, startCluster, until, withAdmin } from "./cluster.ts";
+import type { ExchangeClient } from "./exchange-client.ts";
+import type { Read } from "./history.ts";
 
 /** Members get their partitions quickly, and no lock expires during a test. */
 export const SHARE_PROPERTIES: Readonly<Record<string, string>> = {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { Hono } from "hono";
-import type { Admin } from "../../src/admin/admin.js";
-import type { BrokerExtension, SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
-import { ConsoleFeed } from "../../src/console/server/feed/feed.js";
-import { ProcessHistory } from "../../src/console/server/feed/process-history.js";
-import { HistoryRecorder } from "../../src/console/server/history-recorder.js";
-import { addRoutes } from "../../src/console/server/routes/routes.js";
-import { ClientWorld } from "../../src/learn/tab/client-world.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import type { BrokerExtension, SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.ts";
+import { ConsoleFeed } from "../../src/console/server/feed/feed.ts";
+import { ProcessHistory } from "../../src/console/server/feed/process-history.ts";
+import { HistoryRecorder } from "../../src/console/server/history-recorder.ts";
+import { addRoutes } from "../../src/console/server/routes/routes.ts";
+import { ClientWorld } from "../../src/learn/tab/client-world.ts";
 
 /** Virtual time that an operation may take, in µs. */
 const LIMIT_US = 120_000_000;

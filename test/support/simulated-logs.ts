@@ -1,7 +1,7 @@
-import { batchBytes, batchFlaw, isControl } from "../../src/core/protocol/records/batch.js";
-import { RecordCursor } from "../../src/core/protocol/records/cursor.js";
-import type { SimDisk } from "../../src/sim/disk/sim-disk.js";
-import { SIM_CODECS } from "../../src/sim/ports.js";
+import { batchBytes, batchFlaw, isControl } from "../../src/core/protocol/records/batch.ts";
+import { RecordCursor } from "../../src/core/protocol/records/cursor.ts";
+import type { SimDisk } from "../../src/sim/disk/sim-disk.ts";
+import { SIM_CODECS } from "../../src/sim/ports.ts";
 
 /**
  * Returns the values in a topic's first partition by offset, as stored on a simulated disk. Omits

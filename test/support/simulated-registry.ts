@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import type { BrokerScope } from "../../src/core/server/front/scope.js";
-import type { HoldfastNode } from "../../src/core/server/node.js";
-import { ALL_RIGHTS } from "../../src/registry/api/call.js";
-import { BatchValidator } from "../../src/registry/batch-validator.js";
-import { Registry } from "../../src/registry/registry.js";
-import { StoryCluster } from "../sim/story/cluster.js";
-import type { StoryOptions } from "../sim/story/options.js";
+import type { BrokerScope } from "../../src/core/server/front/scope.ts";
+import type { HoldfastNode } from "../../src/core/server/node.ts";
+import { ALL_RIGHTS } from "../../src/registry/api/call.ts";
+import { BatchValidator } from "../../src/registry/batch-validator.ts";
+import { Registry } from "../../src/registry/registry.ts";
+import { StoryCluster } from "../sim/story/cluster.ts";
+import type { StoryOptions } from "../sim/story/options.ts";
 
 export interface Reply {
   readonly status: number;

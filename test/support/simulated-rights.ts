@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { BrokerExtension } from "../../src/cluster/simulated/simulated-cluster.js";
-import { AclOperation, AclPattern, AclPermission, AclResource } from "../../src/core/metadata/acls.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import type { SimulatedConsole } from "./simulated-console.js";
+import type { BrokerExtension } from "../../src/cluster/simulated/simulated-cluster.ts";
+import { AclOperation, AclPattern, AclPermission, AclResource } from "../../src/core/metadata/acls.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import type { SimulatedConsole } from "./simulated-console.ts";
 
 /** Gives the brokers an authorizer that allows everything until `deny` is called. */
 export const WITH_AUTHORIZER: BrokerExtension = (_, properties) => ({

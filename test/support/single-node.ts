@@ -1,4 +1,4 @@
-import { freePorts, type NodeSpec } from "./node-group.js";
+import { freePorts, type NodeSpec } from "./node-group.ts";
 
 /** Returns a node that is a whole cluster, on free ports. */
 export async function singleNode(properties: Readonly<Record<string, string>> = {}): Promise<NodeSpec> {

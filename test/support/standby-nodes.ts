@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { type ClusterSecurity, securityProperties } from "../../src/cluster/security/cluster-security.js";
-import { type Running, startMain } from "./main-process.js";
-import { freePorts, NodeGroup } from "./node-group.js";
+import { type ClusterSecurity, securityProperties } from "../../src/cluster/security/cluster-security.ts";
+import { type Running, startMain } from "./main-process.ts";
+import { freePorts, NodeGroup } from "./node-group.ts";
 
 /** Returns the unformatted nodes 1 to 3 of a site. With `security`, they have TLS, logins and ACLs. */
 export async function newSite(security?: ClusterSecurity): Promise<NodeGroup> {

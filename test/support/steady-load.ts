@@ -1,9 +1,9 @@
-import { PeerLink } from "../../src/core/client/peer-link.js";
-import type { HostPort } from "../../src/core/config/node-config.js";
-import type { Ports } from "../../src/core/ports/index.js";
-import { Apis, type ResponseOf } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
+import { PeerLink } from "../../src/core/client/peer-link.ts";
+import type { HostPort } from "../../src/core/config/node-config.ts";
+import type { Ports } from "../../src/core/ports/index.ts";
+import { Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
 
 /** Pause after each response or timeout, in ms. */
 const PAUSE_MS = 20;

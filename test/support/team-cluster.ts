@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Admin } from "../../src/admin/admin.js";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { runtimeFromFile } from "../../src/admin/client/client-security.js";
-import type { EngineName } from "../../src/cluster/engine.js";
-import type { Outcome } from "./main-process.js";
-import { freePorts, holdfast, NodeGroup } from "./node-group.js";
+import { Admin } from "../../src/admin/admin.ts";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { runtimeFromFile } from "../../src/admin/client/client-security.ts";
+import type { EngineName } from "../../src/cluster/engine.ts";
+import type { Outcome } from "./main-process.ts";
+import { freePorts, holdfast, NodeGroup } from "./node-group.ts";
 
 const PACKAGE = "org.apache.kafka.common.security";
 const OAUTH = "listener.name.clients.oauthbearer";

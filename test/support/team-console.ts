@@ -1,8 +1,8 @@
 import type { TestContext } from "node:test";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { type NamedCluster, serveConsoleForClusters } from "../../src/console/server/serve.js";
-import { CHECK_MS } from "../../src/console/server/team/sessions.js";
-import type { SignInOptions } from "../../src/console/server/team/team-console.js";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { type NamedCluster, serveConsoleForClusters } from "../../src/console/server/serve.ts";
+import { CHECK_MS } from "../../src/console/server/team/sessions.ts";
+import type { SignInOptions } from "../../src/console/server/team/team-console.ts";
 
 export type Headers = Record<string, string>;
 export const HOUR_MS = 3_600_000;

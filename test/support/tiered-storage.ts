@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import kafkajs from "kafkajs";
-import { runProgram } from "../../src/cluster/engines/kafka.js";
-import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.js";
-import { type RunningCluster, until } from "./cluster.js";
-import { kafkaJs } from "./kafkajs.js";
-import { CACHE, createOnce } from "./tools.js";
+import { runProgram } from "../../src/cluster/engines/kafka.ts";
+import { KAFKA_VERSION } from "../../src/cluster/engines/kafka-version.ts";
+import { type RunningCluster, until } from "./cluster.ts";
+import { kafkaJs } from "./kafkajs.ts";
+import { CACHE, createOnce } from "./tools.ts";
 
 export const LIMIT_MS = 180_000;
 

@@ -4,12 +4,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Admin } from "../../src/admin/admin.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { GroupReader } from "../../src/admin/groups/group-reader.js";
-import { committedOffsets } from "../../src/admin/groups/groups.js";
-import { startCluster, until, withAdmin } from "./cluster.js";
-import type { KafkaTools } from "./java.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { GroupReader } from "../../src/admin/groups/group-reader.ts";
+import { committedOffsets } from "../../src/admin/groups/groups.ts";
+import { startCluster, until, withAdmin } from "./cluster.ts";
+import type { KafkaTools } from "./java.ts";
 
 export type ToolRunner = (words: readonly string[], input: string) => Promise<{ code: number; output: string }>;
 

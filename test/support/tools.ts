@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSy
 import { homedir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { runProgram } from "../../src/cluster/engines/kafka.js";
-import { withRegistryAccess } from "./registry-access.js";
-import { repositoryRoot } from "./repository.js";
+import { runProgram } from "../../src/cluster/engines/kafka.ts";
+import { withRegistryAccess } from "./registry-access.ts";
+import { repositoryRoot } from "./repository.ts";
 
 /**
  * Folder for test dependencies. They are downloaded once, with each language's usual package

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { npmPackage } from "./tools.js";
+import { npmPackage } from "./tools.ts";
 
 const NEST = ["common", "core", "microservices"].map((name) => `@nestjs/${name}@12.9.0`);
 const CLIENTS = ["kafkajs@2.2.4", "@platformatic/kafka@2.20.0", "reflect-metadata@0.2.2", "rxjs@7.8.2"];

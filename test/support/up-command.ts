@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { after, afterEach } from "node:test";
-import { CommandLine } from "./command-line.js";
-import type { Outcome, Running } from "./main-process.js";
+import { CommandLine } from "./command-line.ts";
+import type { Outcome, Running } from "./main-process.ts";
 
 export interface ReadyLine {
   readonly clusterId: string;

@@ -1,13 +1,13 @@
 // Situations with a known cause for a missing record, for testing `why` on simulated brokers.
 
-import type { Admin } from "../../src/admin/admin.js";
-import { deleteGroup } from "../../src/admin/groups/groups.js";
-import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { Explanation } from "../../src/admin/reports.js";
-import type { Cause } from "../../src/admin/why/why-causes.js";
-import type { Protocol, ScriptedConsumer } from "./scripted-consumer.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { deleteGroup } from "../../src/admin/groups/groups.ts";
+import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { Explanation } from "../../src/admin/reports.ts";
+import type { Cause } from "../../src/admin/why/why-causes.ts";
+import type { Protocol, ScriptedConsumer } from "./scripted-consumer.ts";
 
 type Reason = Explanation["reason"];
 

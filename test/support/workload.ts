@@ -1,11 +1,11 @@
-import { Admin } from "../../src/admin/admin.js";
-import { recordPorts } from "../../src/admin/client/record-ports.js";
-import { pause } from "../../src/admin/readiness.js";
-import type { Isolation } from "../../src/admin/records/isolation.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import type { RunningCluster } from "./cluster.js";
-import { type Acknowledged, assertExactlyOnceInOrder, type Read } from "./history.js";
-import { allRecords } from "./records.js";
+import { Admin } from "../../src/admin/admin.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { pause } from "../../src/admin/readiness.ts";
+import type { Isolation } from "../../src/admin/records/isolation.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import type { RunningCluster } from "./cluster.ts";
+import { type Acknowledged, assertExactlyOnceInOrder, type Read } from "./history.ts";
+import { allRecords } from "./records.ts";
 
 /** Longer than the producer retries one record, so that its more precise error comes first. */
 const PROGRESS_LIMIT_MS = 120_000;

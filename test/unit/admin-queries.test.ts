@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alterConfigs, describeConfigs } from "../../src/admin/configs.js";
-import { commitOffsets, committedOffsets, deleteGroup, listGroups } from "../../src/admin/groups/groups.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
+import { alterConfigs, describeConfigs } from "../../src/admin/configs.ts";
+import { commitOffsets, committedOffsets, deleteGroup, listGroups } from "../../src/admin/groups/groups.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
 
 // Tests the admin client on simulated brokers, where waiting for a timeout costs no real time.
 

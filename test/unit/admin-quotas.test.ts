@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alterQuotas } from "../../src/admin/access/quotas.js";
-import { Admin } from "../../src/admin/admin.js";
-import type { Throttling } from "../../src/admin/client/client-runtime.js";
-import { GroupReader } from "../../src/admin/groups/group-reader.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
-import { createTopic, deleteTopics, describeTopics } from "../../src/admin/topics/topics.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
-import { sample } from "../support/variants.js";
+import { alterQuotas } from "../../src/admin/access/quotas.ts";
+import { Admin } from "../../src/admin/admin.ts";
+import type { Throttling } from "../../src/admin/client/client-runtime.ts";
+import { GroupReader } from "../../src/admin/groups/group-reader.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.ts";
+import { createTopic, deleteTopics, describeTopics } from "../../src/admin/topics/topics.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
+import { sample } from "../support/variants.ts";
 
 // Tests the admin client under quotas on simulated brokers, where throttle time costs no real time.
 

@@ -1,26 +1,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { onCluster, onGroup, onTopic } from "../../src/admin/access/rights.js";
-import { Admin } from "../../src/admin/admin.js";
-import { reportApplications } from "../../src/admin/applications/applications.js";
-import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
-import { callCoordinator } from "../../src/admin/groups/groups.js";
-import { produceBatch } from "../../src/admin/records/produce-batch.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { why } from "../../src/admin/why/why.js";
-import type { Explanation } from "../../src/admin/why/why-report.js";
-import type { ConsoleEvent } from "../../src/console/event.js";
-import { describeChange } from "../../src/console/event-text.js";
-import { brokerAddresses } from "../../src/console/server/target.js";
-import { rightsForEvent } from "../../src/console/server/team/event-rights.js";
-import type { ClusterLag } from "../../src/console/shapes.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { type Protocol, ScriptedConsumer } from "../support/scripted-consumer.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
-import { deny, WITH_AUTHORIZER } from "../support/simulated-rights.js";
+import { onCluster, onGroup, onTopic } from "../../src/admin/access/rights.ts";
+import { Admin } from "../../src/admin/admin.ts";
+import { reportApplications } from "../../src/admin/applications/applications.ts";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
+import { callCoordinator } from "../../src/admin/groups/groups.ts";
+import { produceBatch } from "../../src/admin/records/produce-batch.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { why } from "../../src/admin/why/why.ts";
+import type { Explanation } from "../../src/admin/why/why-report.ts";
+import type { ConsoleEvent } from "../../src/console/event.ts";
+import { describeChange } from "../../src/console/event-text.ts";
+import { brokerAddresses } from "../../src/console/server/target.ts";
+import { rightsForEvent } from "../../src/console/server/team/event-rights.ts";
+import type { ClusterLag } from "../../src/console/shapes.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { type Protocol, ScriptedConsumer } from "../support/scripted-consumer.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
+import { deny, WITH_AUTHORIZER } from "../support/simulated-rights.ts";
 
 /** Returns a cluster with a record in "orders", and an application's client. */
 async function start(replicas = 3): Promise<{ simulated: SimulatedConsole; app: Admin }> {

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildContenders } from "../../bench/against.js";
-import { parseArguments } from "../../bench/arguments.js";
-import { noteTurn, takeLongestTurn, turnIn } from "../../bench/longest-turns.js";
-import { type Contender, measureRows, turnFigures } from "../../bench/measure.js";
-import { writeReport } from "../../bench/report.js";
-import { warmUp } from "../../bench/warm/warm-up.js";
-import { Exposition } from "../../src/runtime/metrics/exposition.js";
-import { exposeTurns } from "../../src/runtime/metrics/turn-metrics.js";
-import { NodeClock } from "../../src/runtime/time/clock.js";
-import { NodeLoop } from "../../src/runtime/time/loop.js";
+import { buildContenders } from "../../bench/against.ts";
+import { parseArguments } from "../../bench/arguments.ts";
+import { noteTurn, takeLongestTurn, turnIn } from "../../bench/longest-turns.ts";
+import { type Contender, measureRows, turnFigures } from "../../bench/measure.ts";
+import { writeReport } from "../../bench/report.ts";
+import { warmUp } from "../../bench/warm/warm-up.ts";
+import { Exposition } from "../../src/runtime/metrics/exposition.ts";
+import { exposeTurns } from "../../src/runtime/metrics/turn-metrics.ts";
+import { NodeClock } from "../../src/runtime/time/clock.ts";
+import { NodeLoop } from "../../src/runtime/time/loop.ts";
 
 const FIGURE = { unit: "ms", better: "lower", bound: "" } as const;
 const ROWS = { first: { figures: { one: FIGURE } }, second: { figures: { two: FIGURE } } };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { commitOffsets } from "../../src/admin/groups/groups.js";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
 import type {
   ClusterLag,
   ConfigEntry,
@@ -12,12 +12,12 @@ import type {
   TopicDetail,
   TopicFigures,
   TopicGroups,
-} from "../../src/console/shapes.js";
-import { explainLag } from "../../src/console/why-lag.js";
-import { partitionForKey } from "../../src/core/base/partitioner.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { sendHeartbeat } from "../support/group-heartbeat.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
+} from "../../src/console/shapes.ts";
+import { explainLag } from "../../src/console/why-lag.ts";
+import { partitionForKey } from "../../src/core/base/partitioner.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { sendHeartbeat } from "../support/group-heartbeat.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
 
 // Tests that the console's routes report the same, true figures. The tests share one cluster.
 

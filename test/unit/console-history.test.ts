@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cancelMoves, startMoves } from "../../src/admin/reassignments/execution.js";
-import { createTopic } from "../../src/admin/topics/topics.js";
-import { describeCause, describeChange, describeSubject } from "../../src/console/event-text.js";
-import type { Status } from "../../src/console/shapes.js";
-import { type BrokerEvent, isTraffic } from "../../src/core/base/events.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
+import { cancelMoves, startMoves } from "../../src/admin/reassignments/execution.ts";
+import { createTopic } from "../../src/admin/topics/topics.ts";
+import { describeCause, describeChange, describeSubject } from "../../src/console/event-text.ts";
+import type { Status } from "../../src/console/shapes.ts";
+import { type BrokerEvent, isTraffic } from "../../src/core/base/events.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
 
 // Tests what the console remembers while no page is open.
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BrokerLink } from "../../src/admin/client/broker-link.js";
-import type { Status, Topic } from "../../src/console/shapes.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.ts";
+import type { Status, Topic } from "../../src/console/shapes.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
 
 // Tests the console's routes, and the admin queries behind them, on simulated brokers.
 

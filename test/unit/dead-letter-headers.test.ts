@@ -11,9 +11,9 @@ import {
   mentionsError,
   ownHeaders,
   textHeaders,
-} from "../../src/admin/dead-letters/context.js";
-import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.js";
-import { repositoryRoot } from "../support/repository.js";
+} from "../../src/admin/dead-letters/context.ts";
+import { ledgerTopic } from "../../src/admin/dead-letters/ledger-names.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 function recorded(name: string): Header[] {
   const text = readFileSync(join(repositoryRoot(), "test", "interop", "dead-letters", `${name}-headers.txt`), "utf8");

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import type { Admin } from "../../src/admin/admin.js";
-import { reportLines } from "../../src/admin/dead-letters/reports.js";
-import { deleteTopics } from "../../src/admin/topics/topics.js";
-import { DeadLetterTopic, interruptedAt, Killed } from "../support/dead-letters.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
+import type { Admin } from "../../src/admin/admin.ts";
+import { reportLines } from "../../src/admin/dead-letters/reports.ts";
+import { deleteTopics } from "../../src/admin/topics/topics.ts";
+import { DeadLetterTopic, interruptedAt, Killed } from "../support/dead-letters.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
 
 let simulated: SimulatedConsole;
 let count = 0;

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GroupHistory } from "../../src/core/server/applications/group-history.js";
-import { judgeGroup } from "../../src/core/server/applications/group-verdict.js";
-import { SITUATIONS } from "../interop/traces/situations.js";
-import { readTrace } from "../interop/traces/trace-file.js";
+import { GroupHistory } from "../../src/core/server/applications/group-history.ts";
+import { judgeGroup } from "../../src/core/server/applications/group-verdict.ts";
+import { SITUATIONS } from "../interop/traces/situations.ts";
+import { readTrace } from "../interop/traces/trace-file.ts";
 
 const HOUR_MS = 3_600_000;
 /** A cause must have been the worst one for this long when a trace ends, in seconds. */

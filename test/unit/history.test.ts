@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assertExactlyOnceInOrder, type Read, withImplicitOffsets } from "../support/history.js";
+import { assertExactlyOnceInOrder, type Read, withImplicitOffsets } from "../support/history.ts";
 
 // Tests the history checker that the tests with real processes use.
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { RE2 } from "../../src/runtime/codecs/re2.js";
-import { JsonComparison, type Strictness } from "../../src/schemas/json/json-compatibility.js";
-import { parseNodes } from "../../src/schemas/json/json-nodes.js";
-import { parseJsonSchema } from "../../src/schemas/json/json-shapes.js";
-import { JsonValidator } from "../../src/schemas/json/json-validator.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { RE2 } from "../../src/runtime/codecs/re2.ts";
+import { JsonComparison, type Strictness } from "../../src/schemas/json/json-compatibility.ts";
+import { parseNodes } from "../../src/schemas/json/json-nodes.ts";
+import { parseJsonSchema } from "../../src/schemas/json/json-shapes.ts";
+import { JsonValidator } from "../../src/schemas/json/json-validator.ts";
 
 type Schema = boolean | Record<string, unknown>;
 

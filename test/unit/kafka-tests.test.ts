@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { isSelected, parseReasons, problemsOf, type Result, summaryOf } from "../kafka-tests/results.js";
-import { parseTests, resolveSelection, sampleOf, shardOf } from "../kafka-tests/selection.js";
-import { Store } from "../kafka-tests/store.js";
-import { repositoryRoot } from "../support/repository.js";
+import { isSelected, parseReasons, problemsOf, type Result, summaryOf } from "../kafka-tests/results.ts";
+import { parseTests, resolveSelection, sampleOf, shardOf } from "../kafka-tests/selection.ts";
+import { Store } from "../kafka-tests/store.ts";
+import { repositoryRoot } from "../support/repository.ts";
 
 const reasons = parseReasons(
   "# comment\njava: reads a metric\nfails: Error\n  a.T#all\n  a.T#second[2]\n\ndifference: order\nfails: Error\n  a.U#x\n",

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { AnomalyKind } from "../../proof/checker/anomaly.js";
-import { check } from "../../proof/checker/check.js";
-import { checkMoment } from "../../proof/checker/moment.js";
-import type { History, Step } from "../../proof/history.js";
+import type { AnomalyKind } from "../../proof/checker/anomaly.ts";
+import { check } from "../../proof/checker/check.ts";
+import { checkMoment } from "../../proof/checker/moment.ts";
+import type { History, Step } from "../../proof/history.ts";
 
 const partition = "t-0";
 const sent = (value: string, more: object = {}): Step => ({ type: "send", producer: "p", partition, value, ...more });

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseArguments } from "../../proof/arguments.js";
-import { FetchPositions } from "../../proof/clients/fetch-positions.js";
-import { missingProgress } from "../../proof/clients/progress.js";
-import type { Event } from "../../proof/history.js";
-import { formatReport } from "../../proof/report.js";
-import { type Findings, judge } from "../../proof/result.js";
-import { FAULTS, selectScenarios } from "../../proof/scenarios.js";
-import { findLeaks } from "../../proof/soak/resources.js";
-import { BROKER_DOWN, missingSigns, type Sighting, sightingText, wrongBlame } from "../../proof/watch/signs.js";
-import { read } from "../house/source.js";
+import { parseArguments } from "../../proof/arguments.ts";
+import { FetchPositions } from "../../proof/clients/fetch-positions.ts";
+import { missingProgress } from "../../proof/clients/progress.ts";
+import type { Event } from "../../proof/history.ts";
+import { formatReport } from "../../proof/report.ts";
+import { type Findings, judge } from "../../proof/result.ts";
+import { FAULTS, selectScenarios } from "../../proof/scenarios.ts";
+import { findLeaks } from "../../proof/soak/resources.ts";
+import { BROKER_DOWN, missingSigns, type Sighting, sightingText, wrongBlame } from "../../proof/watch/signs.ts";
+import { read } from "../house/source.ts";
 
 const clean: Findings = { events: [], anomalies: [], problems: [] };
 const lossy: Findings = { ...clean, anomalies: [{ kind: "lost-record", text: "a is missing" }] };

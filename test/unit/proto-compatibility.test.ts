@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { createFileRegistry, type DescMessage, fromBinary, fromJson, toBinary } from "@bufbuild/protobuf";
 import { reflect } from "@bufbuild/protobuf/reflect";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { createCodec } from "../../src/schemas/codec.js";
-import { toDescriptor } from "../../src/schemas/protobuf/descriptor-writer.js";
-import { protoConflicts } from "../../src/schemas/protobuf/proto-compatibility.js";
-import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.js";
-import { randomProtoJson } from "../support/proto-values.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { createCodec } from "../../src/schemas/codec.ts";
+import { toDescriptor } from "../../src/schemas/protobuf/descriptor-writer.ts";
+import { protoConflicts } from "../../src/schemas/protobuf/proto-compatibility.ts";
+import { ProtoSchema } from "../../src/schemas/protobuf/proto-schema.ts";
+import { randomProtoJson } from "../support/proto-values.ts";
 
 const SEEDS = 4 * Number(process.env.HOLDFAST_SCHEMA_SEEDS ?? 100);
 const TYPES = "int32 int64 bool sint32 fixed32 sfixed32 float double string bytes Inner Kind".split(" ");

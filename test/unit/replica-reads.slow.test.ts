@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientAbilities } from "../../src/admin/health/abilities.js";
-import type { Isolation } from "../../src/admin/records/isolation.js";
-import { newestRecords } from "../../src/admin/records/newest-records.js";
-import { produceBatch } from "../../src/admin/records/produce-batch.js";
-import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
-import { RecordReader } from "../../src/admin/records/record-reader.js";
-import { RecordSender } from "../../src/admin/records/record-sender.js";
-import { ReplicaReads } from "../../src/admin/records/replica-reads.js";
-import { searchRecords } from "../../src/admin/search/search-records.js";
-import { clusterStatus } from "../../src/admin/status.js";
-import { describeTopics } from "../../src/admin/topics/topics.js";
-import type { MergedSlice, Slice } from "../../src/console/shapes.js";
-import { Apis } from "../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../src/core/protocol/errors.js";
-import { buildBatch } from "../../src/core/protocol/records/builder.js";
-import { produceRecords } from "../../src/embedded/records.js";
-import { SimulatedConsole } from "../support/simulated-console.js";
-import { deny, WITH_AUTHORIZER } from "../support/simulated-rights.js";
+import { clientAbilities } from "../../src/admin/health/abilities.ts";
+import type { Isolation } from "../../src/admin/records/isolation.ts";
+import { newestRecords } from "../../src/admin/records/newest-records.ts";
+import { produceBatch } from "../../src/admin/records/produce-batch.ts";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
+import { RecordReader } from "../../src/admin/records/record-reader.ts";
+import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { ReplicaReads } from "../../src/admin/records/replica-reads.ts";
+import { searchRecords } from "../../src/admin/search/search-records.ts";
+import { clusterStatus } from "../../src/admin/status.ts";
+import { describeTopics } from "../../src/admin/topics/topics.ts";
+import type { MergedSlice, Slice } from "../../src/console/shapes.ts";
+import { Apis } from "../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../src/core/protocol/records/builder.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
+import { deny, WITH_AUTHORIZER } from "../support/simulated-rights.ts";
 
 /** Returns a cluster in which broker N leads partition N − 1 of "orders". Each partition has one record. */
 async function withOrders(): Promise<SimulatedConsole> {

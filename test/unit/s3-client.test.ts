@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { type TestContext, test } from "node:test";
-import { parseS3Location } from "../../src/backup/s3-location.js";
-import { S3Client } from "../../src/runtime/objects/s3-client.js";
-import type { S3Error } from "../../src/runtime/objects/s3-errors.js";
-import { PART_BYTES, S3Upload } from "../../src/runtime/objects/s3-upload.js";
-import { MockS3, type S3Call } from "../support/mock-s3.js";
+import { parseS3Location } from "../../src/backup/s3-location.ts";
+import { S3Client } from "../../src/runtime/objects/s3-client.ts";
+import type { S3Error } from "../../src/runtime/objects/s3-errors.ts";
+import { PART_BYTES, S3Upload } from "../../src/runtime/objects/s3-upload.ts";
+import { MockS3, type S3Call } from "../support/mock-s3.ts";
 
 const KEYS = { AWS_ACCESS_KEY_ID: "key", AWS_SECRET_ACCESS_KEY: "secret" };
 const SMALL = randomBytes(5000);

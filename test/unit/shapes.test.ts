@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CHOICES, SHAPES, type Shape } from "../support/shapes.js";
+import { CHOICES, SHAPES, type Shape } from "../support/shapes.ts";
 
 test("the shapes contain every pair of values", () => {
   const names = Object.keys(CHOICES) as (keyof Shape)[];

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../src/core/base/random.js";
-import { nodeConfigOf } from "../../src/core/config/node-config-from.js";
-import { MetadataLoader } from "../../src/core/metadata/loader.js";
-import { SCRAM_MECHANISMS } from "../../src/core/protocol/sasl/scram-mechanisms.js";
-import { StartupLogin } from "../../src/core/security/startup-login.js";
-import { NodeSecrets } from "../../src/runtime/process/secrets.js";
+import { SeededRandom } from "../../src/core/base/random.ts";
+import { nodeConfigOf } from "../../src/core/config/node-config-from.ts";
+import { MetadataLoader } from "../../src/core/metadata/loader.ts";
+import { SCRAM_MECHANISMS } from "../../src/core/protocol/sasl/scram-mechanisms.ts";
+import { StartupLogin } from "../../src/core/security/startup-login.ts";
+import { NodeSecrets } from "../../src/runtime/process/secrets.ts";
 
 const [SHA_256, SHA_512] = SCRAM_MECHANISMS;
 const config = nodeConfigOf({

@@ -1,10 +1,10 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { errorFailure } from "../error-failure.js";
-import { OPERATIONS } from "./acl-operations.js";
-import { onCluster } from "./rights.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { errorFailure } from "../error-failure.ts";
+import { OPERATIONS } from "./acl-operations.ts";
+import { onCluster } from "./rights.ts";
 
 // Protocol codes of the resource types, keyed by the names that Apache Kafka's tools use.
 const RESOURCE_TYPES = {

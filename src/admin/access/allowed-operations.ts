@@ -1,9 +1,9 @@
 // Asks the brokers what this user may do. Operations are bit masks, with `1 << code` for each.
 
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import type { Admin } from "../admin.js";
-import type { Right } from "./rights.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import type { Admin } from "../admin.ts";
+import type { Right } from "./rights.ts";
 
 const TIMEOUT_MS = 5_000;
 const LAST_VERSION_WITH_ONE_KEY = 3;

@@ -1,8 +1,8 @@
 // Finds the access that the brokers' files grant, so that a change does not seem to do more than it does.
 
-import { Apis } from "../../core/protocol/apis.js";
-import type { ConfiguredAccess } from "../../core/security/configured-access.js";
-import type { Admin } from "../admin.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { ConfiguredAccess } from "../../core/security/configured-access.ts";
+import type { Admin } from "../admin.ts";
 
 const FIRST_VERSION_WITH_ACCESS = 2;
 

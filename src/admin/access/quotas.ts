@@ -1,8 +1,8 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { QuotaChange, QuotaClient, QuotasReport } from "../reports.js";
-import { onCluster } from "./rights.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { QuotaChange, QuotaClient, QuotasReport } from "../reports.ts";
+import { onCluster } from "./rights.ts";
 
 /** Returns all quotas, sorted by client. */
 export async function describeQuotas(admin: Admin): Promise<QuotasReport> {

@@ -1,9 +1,9 @@
 // Turns the brokers' authorization errors, which name only a resource type, into errors that name
 // the missing right.
 
-import { ErrorCode, type ErrorName, errorName } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import type { OPERATIONS } from "./acl-operations.js";
+import { ErrorCode, type ErrorName, errorName } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { OPERATIONS } from "./acl-operations.ts";
 
 type Operation = keyof typeof OPERATIONS;
 

@@ -1,11 +1,11 @@
 // The cluster's record of the users and ACLs that seeds have created.
 
 import { createHash } from "node:crypto";
-import { SEEDED_ACCESS } from "../../core/security/configured-access.js";
-import type { Admin } from "../admin.js";
-import { configEntries } from "../configs.js";
-import type { Acl } from "./acls.js";
-import { DeniedFailure } from "./rights.js";
+import { SEEDED_ACCESS } from "../../core/security/configured-access.ts";
+import type { Admin } from "../admin.ts";
+import { configEntries } from "../configs.ts";
+import type { Acl } from "./acls.ts";
+import { DeniedFailure } from "./rights.ts";
 
 export const ALL_BROKERS = { type: "broker", name: "" } as const;
 const DIGEST_CHARS = 8;

@@ -1,8 +1,8 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { Admin } from "../admin.js";
-import { OPERATIONS } from "./acl-operations.js";
-import { DeniedFailure, onTopic } from "./rights.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { Admin } from "../admin.ts";
+import { OPERATIONS } from "./acl-operations.ts";
+import { DeniedFailure, onTopic } from "./rights.ts";
 
 /** First version of Metadata that reports the operations that the user may perform on a topic. */
 const FIRST_VERSION_WITH_OPERATIONS = 8;

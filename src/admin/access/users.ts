@@ -1,19 +1,19 @@
 import { pbkdf2, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
-import { Apis } from "../../core/protocol/apis.js";
+import { Apis } from "../../core/protocol/apis.ts";
 import {
   findScramMechanism,
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from "../../core/protocol/sasl/scram-mechanisms.js";
-import type { Input } from "../../core/protocol/schema.js";
-import { Failure } from "../../runtime/failure.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { plainConfigsOf } from "./configured-access.js";
-import { DeniedFailure, needing, onCluster } from "./rights.js";
-import { digestOf, readDigests } from "./seeded-digests.js";
+} from "../../core/protocol/sasl/scram-mechanisms.ts";
+import type { Input } from "../../core/protocol/schema.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { plainConfigsOf } from "./configured-access.ts";
+import { DeniedFailure, needing, onCluster } from "./rights.ts";
+import { digestOf, readDigests } from "./seeded-digests.ts";
 
 const SALT_BYTES = 24;
 const KEY_BYTES = { sha256: 32, sha512: 64 };

@@ -1,8 +1,8 @@
-import type { Admin } from "../admin.js";
-import { failureIncidents, fetchApplicationReports } from "./failed-requests.js";
-import { groupIncident, type Suspect, standsStill } from "./group-incidents.js";
-import { type ApplicationReport, worstFirst } from "./incident.js";
-import { findStuckGroups } from "./stuck-groups.js";
+import type { Admin } from "../admin.ts";
+import { failureIncidents, fetchApplicationReports } from "./failed-requests.ts";
+import { groupIncident, type Suspect, standsStill } from "./group-incidents.ts";
+import { type ApplicationReport, worstFirst } from "./incident.ts";
+import { findStuckGroups } from "./stuck-groups.ts";
 
 /**
  * Returns the applications that are in trouble, as far as this user may describe them. `observed` has the groups

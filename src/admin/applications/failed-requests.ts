@@ -1,14 +1,14 @@
 // Turns the brokers' counts of failed requests into incidents.
 
-import { counted } from "../../core/base/text.js";
-import { AclResource } from "../../core/metadata/acls.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
-import { CONNECTION_LIMIT, type FailureCause, identityOf } from "../../core/server/applications/failure-series.js";
-import { describeOutdatedClient, OUTDATED_CLIENT_ADVICE } from "../../core/server/applications/outdated-clients.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { type ApplicationIncident, plain } from "./incident.js";
+import { counted } from "../../core/base/text.ts";
+import { AclResource } from "../../core/metadata/acls.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.ts";
+import { CONNECTION_LIMIT, type FailureCause, identityOf } from "../../core/server/applications/failure-series.ts";
+import { describeOutdatedClient, OUTDATED_CLIENT_ADVICE } from "../../core/server/applications/outdated-clients.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { type ApplicationIncident, plain } from "./incident.ts";
 
 const TIMEOUT_MS = 3_000;
 const FIRST_VERSION = 2;

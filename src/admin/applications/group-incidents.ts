@@ -1,9 +1,9 @@
 // The words for the coordinators' verdicts on groups.
 
-import { counted } from "../../core/base/text.js";
-import type { GroupCause, OverduePartition } from "../../core/server/applications/group-verdict.js";
-import { durationText } from "../../core/server/health/findings.js";
-import { type ApplicationIncident, plain } from "./incident.js";
+import { counted } from "../../core/base/text.ts";
+import type { GroupCause, OverduePartition } from "../../core/server/applications/group-verdict.ts";
+import { durationText } from "../../core/server/health/findings.ts";
+import { type ApplicationIncident, plain } from "./incident.ts";
 
 /** A coordinator's `GroupVerdict`. The console and earlier releases know only which partitions stand still. */
 export interface Suspect {

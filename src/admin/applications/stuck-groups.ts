@@ -1,17 +1,17 @@
 // Confirms that records wait for groups that stand still, and asks `why` for causes that their history cannot show.
 
-import { counted } from "../../core/base/text.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { MARKER_LAG } from "../../core/server/applications/group-history.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { measureProgress, type PartitionLag } from "../groups/group-lags.js";
-import { fetchNextUnread } from "../groups/next-unread.js";
-import { investigate } from "../why/why.js";
-import { Evidence, type Finding } from "../why/why-report.js";
-import { groupIncident, type Place, type Suspect, standstillText } from "./group-incidents.js";
-import { type ApplicationIncident, type ApplicationReport, plain } from "./incident.js";
+import { counted } from "../../core/base/text.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { MARKER_LAG } from "../../core/server/applications/group-history.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { measureProgress, type PartitionLag } from "../groups/group-lags.ts";
+import { fetchNextUnread } from "../groups/next-unread.ts";
+import { investigate } from "../why/why.ts";
+import { Evidence, type Finding } from "../why/why-report.ts";
+import { groupIncident, type Place, type Suspect, standstillText } from "./group-incidents.ts";
+import { type ApplicationIncident, type ApplicationReport, plain } from "./incident.ts";
 
 /** Confirming a group costs a fetch from each leader, and explaining it about a dozen requests. */
 const MAX_CONFIRMED = 20;

@@ -5,11 +5,11 @@ import {
   NEWEST_PLACE,
   NO_MOMENT,
   placeReportText,
-} from "../../core/base/backup-time.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { alterConfigs } from "../configs.js";
-import { sha256Of } from "./manifest.js";
+} from "../../core/base/backup-time.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { alterConfigs } from "../configs.ts";
+import { sha256Of } from "./manifest.ts";
 
 export interface BackupReport {
   readonly location: string;

@@ -1,4 +1,4 @@
-import type { Digest } from "../../core/ports/index.js";
+import type { Digest } from "../../core/ports/index.ts";
 import {
   attributes,
   baseOffset,
@@ -10,9 +10,9 @@ import {
   lastOffset,
   partitionLeaderEpoch,
   recordCount,
-} from "../../core/protocol/records/batch.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Chunk } from "./manifest.js";
+} from "../../core/protocol/records/batch.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Chunk } from "./manifest.ts";
 
 /**
  * Yields the batches in `bytes`, except for an incomplete last one. Throws a `Failure` that begins

@@ -1,26 +1,26 @@
-import { majorityView } from "../../core/base/majority.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
+import { majorityView } from "../../core/base/majority.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.ts";
 import {
   GROUP_COORDINATOR,
   SHARE_COORDINATOR,
   TRANSACTION_COORDINATOR,
-} from "../../core/metadata/coordinator-types.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
-import { isTieredTopic } from "../../core/metadata/tiered-topics.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
-import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.js";
-import { decodeBootstrap } from "../../core/server/bootstrap-file.js";
-import { abbreviate } from "../../core/server/health/findings.js";
-import { MAX_HOLD_MS } from "../../core/transactions/commit-gate.js";
-import { NodeCompression } from "../../runtime/codecs/compression.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { onCluster } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { keyOf, type LogName } from "./manifest.js";
+} from "../../core/metadata/coordinator-types.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { imageFromSnapshot } from "../../core/metadata/snapshot.ts";
+import { isTieredTopic } from "../../core/metadata/tiered-topics.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.ts";
+import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.ts";
+import { decodeBootstrap } from "../../core/server/bootstrap-file.ts";
+import { abbreviate } from "../../core/server/health/findings.ts";
+import { MAX_HOLD_MS } from "../../core/transactions/commit-gate.ts";
+import { NodeCompression } from "../../runtime/codecs/compression.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { onCluster } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { keyOf, type LogName } from "./manifest.ts";
 
 type BrokerState = NonNullable<DescribeClusterResponse["backup"]> & { readonly clusterId: string };
 type Order = Partial<Record<"holdCommits" | "includeMetadata" | "onlyInternal", boolean>>;

@@ -1,8 +1,8 @@
-import { AclOperation, AclPattern, AclPermission, AclResource } from "../../core/metadata/acls.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import type { AccessControlEntryRecord } from "../../core/protocol/metadata/18-access-control-entry-record.js";
-import type { Admin } from "../admin.js";
+import { AclOperation, AclPattern, AclPermission, AclResource } from "../../core/metadata/acls.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import type { AccessControlEntryRecord } from "../../core/protocol/metadata/18-access-control-entry-record.ts";
+import type { Admin } from "../admin.ts";
 
 const ANY = 1;
 

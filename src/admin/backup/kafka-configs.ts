@@ -1,7 +1,7 @@
-import { topicDefinitions } from "../../core/config/catalogue.js";
-import { INT_MAX, LONG_MAX } from "../../core/config/definition.js";
-import { usableText } from "../../core/config/settings.js";
-import { SOURCES } from "../configs.js";
+import { topicDefinitions } from "../../core/config/catalogue.ts";
+import { INT_MAX, LONG_MAX } from "../../core/config/definition.ts";
+import { usableText } from "../../core/config/settings.ts";
+import { SOURCES } from "../configs.ts";
 
 /** The configs that each topic gets, because other defaults in the new brokers' files would delete its records. */
 const PINNED = ["cleanup.policy", "retention.ms", "retention.bytes"];

@@ -1,11 +1,11 @@
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import { abbreviate } from "../../core/server/health/findings.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { type FetchedPositions, fetchPositions, type Position } from "./kafka-positions.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import { abbreviate } from "../../core/server/health/findings.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { type FetchedPositions, fetchPositions, type Position } from "./kafka-positions.ts";
 
 const RESPONSE_TIMEOUT_MS = 4_000;
 /** Apache Kafka's default, for a cluster that does not show its `__consumer_offsets`. */

@@ -1,16 +1,16 @@
-import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/base/uuid.js";
-import { bootstrapRecords } from "../../core/metadata/bootstrap.js";
+import { DIRECTORY_UNASSIGNED, type Uuid } from "../../core/base/uuid.ts";
+import { bootstrapRecords } from "../../core/metadata/bootstrap.ts";
 import {
   DEFAULT_METADATA_VERSION,
   partitionRecordVersion,
   SUPPORTED_FEATURES,
-} from "../../core/metadata/feature-levels.js";
-import { ConfigResource, type MetadataImage, NO_LEADER, RECOVERED } from "../../core/metadata/image.js";
-import { brokerRecord, imageFromSnapshot } from "../../core/metadata/snapshot.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import type { ForeignAcl } from "./kafka-acls.js";
-import { carriedConfigs, type DescribedConfig } from "./kafka-configs.js";
-import { derivedUuid, sha256Of } from "./manifest.js";
+} from "../../core/metadata/feature-levels.ts";
+import { ConfigResource, type MetadataImage, NO_LEADER, RECOVERED } from "../../core/metadata/image.ts";
+import { brokerRecord, imageFromSnapshot } from "../../core/metadata/snapshot.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
+import type { ForeignAcl } from "./kafka-acls.ts";
+import { carriedConfigs, type DescribedConfig } from "./kafka-configs.ts";
+import { derivedUuid, sha256Of } from "./manifest.ts";
 
 const MAX_REPLICAS = 3;
 

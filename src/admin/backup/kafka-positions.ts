@@ -1,11 +1,11 @@
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { encodeRecordKey, encodeRecordValue } from "../../core/protocol/coordinator-record.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { GroupRecords } from "../../core/protocol/group-records.js";
-import { batchesOf } from "../../core/tiers/saved/format.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import type { RecordPorts } from "../client/client-runtime.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { encodeRecordKey, encodeRecordValue } from "../../core/protocol/coordinator-record.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { GroupRecords } from "../../core/protocol/group-records.ts";
+import { batchesOf } from "../../core/tiers/saved/format.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
 
 /** The first version of OffsetFetch that shows pending transactions, and the last for a single group. */
 const STABLE_VERSION = 7;

@@ -1,16 +1,16 @@
-import { ZERO_UUID } from "../../core/base/uuid.js";
-import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
-import { GROUP_COORDINATOR, isInternalTopic } from "../../core/metadata/coordinator-types.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.js";
-import { abbreviate } from "../../core/server/health/findings.js";
-import { onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import { RESOURCE_TYPES } from "../configs.js";
-import type { GroupPlaces } from "./kafka-groups.js";
-import type { ForeignTopic } from "./kafka-metadata.js";
-import { derivedUuid } from "./manifest.js";
+import { ZERO_UUID } from "../../core/base/uuid.ts";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.ts";
+import { GROUP_COORDINATOR, isInternalTopic } from "../../core/metadata/coordinator-types.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.ts";
+import { abbreviate } from "../../core/server/health/findings.ts";
+import { onTopic } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import { RESOURCE_TYPES } from "../configs.ts";
+import type { GroupPlaces } from "./kafka-groups.ts";
+import type { ForeignTopic } from "./kafka-metadata.ts";
+import { derivedUuid } from "./manifest.ts";
 
 type ListedTopic = MetadataResponse["topics"][number] & { readonly name: string };
 

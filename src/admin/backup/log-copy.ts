@@ -1,12 +1,12 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
-import { hasOvertaken } from "../../core/storage/compaction/tombstone-rules.js";
-import { loadDigest } from "../../runtime/codecs/digest.js";
-import type { Admin } from "../admin.js";
-import { type Comparison, checkedBatches, compareLastBatch, hasDeleteHorizon } from "./batches.js";
-import { type CutLog, isSameLeader, type Leadership } from "./cut.js";
-import { type LogReader, OutdatedCut, RemoteUnreadable } from "./log-reader.js";
-import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.ts";
+import { hasOvertaken } from "../../core/storage/compaction/tombstone-rules.ts";
+import { loadDigest } from "../../runtime/codecs/digest.ts";
+import type { Admin } from "../admin.ts";
+import { type Comparison, checkedBatches, compareLastBatch, hasDeleteHorizon } from "./batches.ts";
+import { type CutLog, isSameLeader, type Leadership } from "./cut.ts";
+import { type LogReader, OutdatedCut, RemoteUnreadable } from "./log-reader.ts";
+import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.ts";
 
 export const CHUNK_BYTES = 4 * 1024 * 1024;
 /** A last chunk below this size is copied again with the new records, so that small files do not pile up. */

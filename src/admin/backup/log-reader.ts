@@ -1,15 +1,15 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import type { Digest } from "../../core/ports/index.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
-import { producerId } from "../../core/protocol/records/batch.js";
-import { onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { callFetch, LAST_FETCH_WITH_NAMES } from "../records/fetch-records.js";
-import { EARLIEST_LOCAL, listOffsets } from "../records/partition-offsets.js";
-import { checkedBatches } from "./batches.js";
-import type { CutLog } from "./cut.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import type { Digest } from "../../core/ports/index.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import { producerId } from "../../core/protocol/records/batch.ts";
+import { onTopic } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { callFetch, LAST_FETCH_WITH_NAMES } from "../records/fetch-records.ts";
+import { EARLIEST_LOCAL, listOffsets } from "../records/partition-offsets.ts";
+import { checkedBatches } from "./batches.ts";
+import type { CutLog } from "./cut.ts";
 
 const FETCH_TIMEOUT_MS = 15_000;
 const SHARED_FETCH_BYTES = 4 * 1024 * 1024;

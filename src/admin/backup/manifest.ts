@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { isUuid, type Uuid } from "../../core/base/uuid.js";
-import { topicNameError } from "../../core/metadata/topic-names.js";
+import { isUuid, type Uuid } from "../../core/base/uuid.ts";
+import { topicNameError } from "../../core/metadata/topic-names.ts";
 
 /** An object in the store, which is named after its SHA-256. */
 export interface StoredObject {

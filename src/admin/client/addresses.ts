@@ -1,5 +1,5 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { Address } from "./broker-link.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Address } from "./broker-link.ts";
 
 /**
  * Parses `HOST:PORT[,HOST:PORT…]` like Kafka's tools, with IPv6 hosts in brackets. Throws a usage

@@ -1,14 +1,14 @@
-import { hostPortText } from "../../core/base/network-address.js";
-import { type SentRequest, Session, type SessionOwner } from "../../core/client/session.js";
-import type { NetworkError } from "../../core/ports/index.js";
-import { type Api, Apis } from "../../core/protocol/apis.js";
-import { OWN_SOFTWARE, TOOL_CLIENT_ID } from "../../core/protocol/messages/18-api-versions.js";
-import type { Input, Value } from "../../core/protocol/schema.js";
-import { type Failure, type FailureCode, NoResponseFailure } from "../../runtime/failure.js";
-import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
-import { unsupportedApi } from "./kafka-releases.js";
-import { THIS_PROCESS } from "./this-process.js";
-import { MAX_TIMER_MS, Throttle } from "./throttle.js";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { type SentRequest, Session, type SessionOwner } from "../../core/client/session.ts";
+import type { NetworkError } from "../../core/ports/index.ts";
+import { type Api, Apis } from "../../core/protocol/apis.ts";
+import { OWN_SOFTWARE, TOOL_CLIENT_ID } from "../../core/protocol/messages/18-api-versions.ts";
+import type { Input, Value } from "../../core/protocol/schema.ts";
+import { type Failure, type FailureCode, NoResponseFailure } from "../../runtime/failure.ts";
+import type { ClientRuntime, ScheduledCall } from "./client-runtime.ts";
+import { unsupportedApi } from "./kafka-releases.ts";
+import { THIS_PROCESS } from "./this-process.ts";
+import { MAX_TIMER_MS, Throttle } from "./throttle.ts";
 
 export interface Address {
   readonly host: string;

@@ -1,10 +1,10 @@
-import { METADATA_VERSION } from "../../core/metadata/feature-levels.js";
-import { metadataVersionName } from "../../core/metadata/release-versions.js";
-import { Apis, apiByKey } from "../../core/protocol/apis.js";
-import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.js";
-import { RELEASE } from "../../runtime/release.js";
-import type { BrokerVersions } from "../reports.js";
-import type { BrokerLink } from "./broker-link.js";
+import { METADATA_VERSION } from "../../core/metadata/feature-levels.ts";
+import { metadataVersionName } from "../../core/metadata/release-versions.ts";
+import { Apis, apiByKey } from "../../core/protocol/apis.ts";
+import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.ts";
+import { RELEASE } from "../../runtime/release.ts";
+import type { BrokerVersions } from "../reports.ts";
+import type { BrokerLink } from "./broker-link.ts";
 
 const TIMEOUT_MS = 3_000;
 

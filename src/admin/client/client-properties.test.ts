@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type JaasEntry, parseJaas } from "../../core/config/security/jaas.js";
-import { inJavaForm, parseClientProperties } from "./client-properties.js";
+import { type JaasEntry, parseJaas } from "../../core/config/security/jaas.ts";
+import { inJavaForm, parseClientProperties } from "./client-properties.ts";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const FILES: Readonly<Record<string, string>> = {

@@ -1,9 +1,9 @@
-import type { ConfigFiles } from "../../core/config/config-files.js";
-import { parseProperties } from "../../core/config/properties.js";
-import { resolveProviders } from "../../core/config/providers.js";
-import { formatJaas, type JaasModule } from "../../core/config/security/jaas.js";
-import { JaasFile } from "../../core/config/security/jaas-file.js";
-import { findMechanism } from "../../core/config/security/mechanisms/registry.js";
+import type { ConfigFiles } from "../../core/config/config-files.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import { resolveProviders } from "../../core/config/providers.ts";
+import { formatJaas, type JaasModule } from "../../core/config/security/jaas.ts";
+import { JaasFile } from "../../core/config/security/jaas-file.ts";
+import { findMechanism } from "../../core/config/security/mechanisms/registry.ts";
 
 const JAAS = "sasl.jaas.config";
 /** librdkafka's names for settings that Java has too. */

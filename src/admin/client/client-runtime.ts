@@ -1,5 +1,5 @@
-import type { Compression, Digest, Network } from "../../core/ports/index.js";
-import type { DenialMemory } from "./denial-memory.js";
+import type { Compression, Digest, Network } from "../../core/ports/index.ts";
+import type { DenialMemory } from "./denial-memory.ts";
 
 export interface RecordPorts {
   readonly digest: Digest;

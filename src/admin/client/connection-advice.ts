@@ -1,4 +1,4 @@
-import { type Failure, NoResponseFailure } from "../../runtime/failure.js";
+import { type Failure, NoResponseFailure } from "../../runtime/failure.ts";
 
 const NOT_RUNNING =
   "Is the cluster running? `holdfast doctor` lists the clusters on this machine.\n" +

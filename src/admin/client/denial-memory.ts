@@ -1,6 +1,6 @@
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { errorName } from "../../core/protocol/errors.js";
-import { wallMs } from "../../runtime/time/real-time.js";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.ts";
+import { errorName } from "../../core/protocol/errors.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
 
 const KEPT_MS = 600_000;
 const MAX_ENTRIES = 200;

@@ -1,5 +1,5 @@
-import { type Api, Apis } from "../../core/protocol/apis.js";
-import { Failure } from "../../runtime/failure.js";
+import { type Api, Apis } from "../../core/protocol/apis.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /** First release of Apache Kafka with each API, for those that older clusters in use may lack. */
 const FIRST_RELEASES: ReadonlyMap<Api, string> = new Map<Api, string>([

@@ -1,5 +1,5 @@
-import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.js";
-import type { Address } from "./broker-link.js";
+import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.ts";
+import type { Address } from "./broker-link.ts";
 
 /** The metadata that one broker returned. */
 export interface MetadataView {

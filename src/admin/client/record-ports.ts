@@ -1,6 +1,6 @@
-import { NodeCompression } from "../../runtime/codecs/compression.js";
-import { loadDigest } from "../../runtime/codecs/digest.js";
-import type { RecordPorts } from "./client-runtime.js";
+import { NodeCompression } from "../../runtime/codecs/compression.ts";
+import { loadDigest } from "../../runtime/codecs/digest.ts";
+import type { RecordPorts } from "./client-runtime.ts";
 
 /** Returns this machine's codecs for record batches. */
 export async function recordPorts(): Promise<RecordPorts> {

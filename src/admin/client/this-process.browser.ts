@@ -1,4 +1,4 @@
-import type { ClientRuntime } from "./client-runtime.js";
+import type { ClientRuntime } from "./client-runtime.ts";
 
 function unavailable(): never {
   throw new Error("A client in a browser tab must use the runtime of its simulated cluster.");

@@ -1,10 +1,10 @@
-import type { Network } from "../../core/ports/index.js";
-import { NodeNetwork } from "../../runtime/network/network.js";
-import { NodeClock } from "../../runtime/time/clock.js";
-import { NodeLoop } from "../../runtime/time/loop.js";
-import { clearTimeout, monotonicNs, setTimeout, wallMs } from "../../runtime/time/real-time.js";
-import { NodeTimers } from "../../runtime/time/timers.js";
-import type { ClientRuntime } from "./client-runtime.js";
+import type { Network } from "../../core/ports/index.ts";
+import { NodeNetwork } from "../../runtime/network/network.ts";
+import { NodeClock } from "../../runtime/time/clock.ts";
+import { NodeLoop } from "../../runtime/time/loop.ts";
+import { clearTimeout, monotonicNs, setTimeout, wallMs } from "../../runtime/time/real-time.ts";
+import { NodeTimers } from "../../runtime/time/timers.ts";
+import type { ClientRuntime } from "./client-runtime.ts";
 
 let network: Network | null = null;
 
@@ -17,7 +17,7 @@ export const THIS_PROCESS: ClientRuntime = {
     }
     return network;
   },
-  recordPorts: async () => (await import("./record-ports.js")).recordPorts(),
+  recordPorts: async () => (await import("./record-ports.ts")).recordPorts(),
   wallMs,
   monotonicNs,
   later(ms, body, keepsProcessAlive = true) {

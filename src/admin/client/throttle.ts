@@ -1,6 +1,6 @@
-import type { Api } from "../../core/protocol/apis.js";
-import { Failure } from "../../runtime/failure.js";
-import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
+import type { Api } from "../../core/protocol/apis.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { ClientRuntime, ScheduledCall } from "./client-runtime.ts";
 
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Longest throttle time that a request waits for, in ms. */

@@ -1,5 +1,5 @@
-import type { ObservedSettings } from "../../core/server/clients/observed-settings.js";
-import type { ClientRisk } from "./client-reports.js";
+import type { ObservedSettings } from "../../core/server/clients/observed-settings.ts";
+import type { ClientRisk } from "./client-reports.ts";
 
 export type ClientSettingsSeen = Omit<ObservedSettings, "update">;
 

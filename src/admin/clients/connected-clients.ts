@@ -1,10 +1,10 @@
-import { Apis } from "../../core/protocol/apis.js";
-import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.js";
-import { NoResponseFailure } from "../../runtime/failure.js";
-import { onCluster } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { ClientIdentity, ClientMetric, ClientsReport, ConnectedClient } from "./client-reports.js";
-import { risksOf, settingsText } from "./client-risks.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { DescribeClusterResponse } from "../../core/protocol/messages/60-describe-cluster.ts";
+import { NoResponseFailure } from "../../runtime/failure.ts";
+import { onCluster } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { ClientIdentity, ClientMetric, ClientsReport, ConnectedClient } from "./client-reports.ts";
+import { risksOf, settingsText } from "./client-risks.ts";
 
 type BrokerReport = NonNullable<DescribeClusterResponse["clients"]>;
 type Connection = BrokerReport["connections"][number];

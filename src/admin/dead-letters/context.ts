@@ -1,6 +1,6 @@
 // Reads the origin and the error from a dead letter's headers. The console's pages use this file too.
 
-import { FORMATS, type Format, HEADER_ROLES, type HeaderNames, type HeaderRole } from "./formats.js";
+import { FORMATS, type Format, HEADER_ROLES, type HeaderNames, type HeaderRole } from "./formats.ts";
 
 export interface Header {
   readonly key: Uint8Array;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { corrected } from "./correction.js";
+import { corrected } from "./correction.ts";
 
 test("an empty correction needs --raw, and one that breaks a JSON value gets a warning", async () => {
   const warnings: string[] = [];

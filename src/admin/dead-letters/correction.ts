@@ -1,10 +1,10 @@
-import { concatBytes, equalBytes } from "../../core/base/bytes.js";
-import { decodeTextFile, markedEncoding } from "../../core/config/file-text.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { splitSchemaId } from "../../schemas/schema-id.js";
-import type { SchemaRegistry } from "../registry/schema-registry.js";
-import { PartView } from "../search/record-view.js";
+import { concatBytes, equalBytes } from "../../core/base/bytes.ts";
+import { decodeTextFile, markedEncoding } from "../../core/config/file-text.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { splitSchemaId } from "../../schemas/schema-id.ts";
+import type { SchemaRegistry } from "../registry/schema-registry.ts";
+import { PartView } from "../search/record-view.ts";
 
 /** A new value for one record. */
 export interface Correction {

@@ -1,21 +1,21 @@
 // Writes a claimed batch to its partition, and finds out whether an earlier attempt arrived.
 
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
-import { baseOffset, batchBytes, hasBatch, lastOffset, producerId } from "../../core/protocol/records/batch.js";
-import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { errorFailure } from "../error-failure.js";
-import { type FetchedPartition, fetchFrom } from "../records/fetch-records.js";
-import type { Isolation } from "../records/isolation.js";
-import { LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type ProduceResult, produceBatch } from "../records/produce-batch.js";
-import { requireTopic } from "../records/record-reader.js";
-import type { Claim } from "./ledger.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode, isRetriable } from "../../core/protocol/errors.ts";
+import { baseOffset, batchBytes, hasBatch, lastOffset, producerId } from "../../core/protocol/records/batch.ts";
+import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onTopic } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { errorFailure } from "../error-failure.ts";
+import { type FetchedPartition, fetchFrom } from "../records/fetch-records.ts";
+import type { Isolation } from "../records/isolation.ts";
+import { LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { type ProduceResult, produceBatch } from "../records/produce-batch.ts";
+import { requireTopic } from "../records/record-reader.ts";
+import type { Claim } from "./ledger.ts";
 
 /** Time for which brokers are trusted to recognize a repeated batch, in ms. By default, they do for a day. */
 const TRUSTED_MS = 3_600_000;

@@ -1,17 +1,17 @@
 // Brokers do not reveal whether a topic exists to a user without rights on it. So before such a user starts a ledger,
 // the origins are searched for the records that another ledger would account for.
 
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { topicExists } from "../lookups.js";
-import type { ReadRecord } from "../records/record-reader.js";
-import { searchRecords } from "../search/search-records.js";
-import { isTopicName } from "../topics/topic-spec.js";
-import { originText } from "./context.js";
-import { fingerprint } from "./ledger.js";
-import { LetterReader, type Selection, selectionBounds } from "./letters.js";
-import { mayRead } from "./originals.js";
-import { placeText } from "./reports.js";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { topicExists } from "../lookups.ts";
+import type { ReadRecord } from "../records/record-reader.ts";
+import { searchRecords } from "../search/search-records.ts";
+import { isTopicName } from "../topics/topic-spec.ts";
+import { originText } from "./context.ts";
+import { fingerprint } from "./ledger.ts";
+import { LetterReader, type Selection, selectionBounds } from "./letters.ts";
+import { mayRead } from "./originals.ts";
+import { placeText } from "./reports.ts";
 
 /** Returns TOPIC:PARTITION@OFFSET of a record that repeats an earlier dead letter; null if none is found. */
 export async function findEarlierResend(

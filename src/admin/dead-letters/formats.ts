@@ -1,6 +1,6 @@
 // The headers that frameworks add to a dead letter. The console's pages use this file too.
 
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /** What a header can say. The first four describe the record that failed. */
 export const HEADER_ROLES = [

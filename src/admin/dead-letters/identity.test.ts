@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type DeadLetterContext, deadLetterContext } from "./context.js";
-import { identify } from "./identity.js";
+import { type DeadLetterContext, deadLetterContext } from "./context.ts";
+import { identify } from "./identity.ts";
 
 /** Reads "KEY VALUE", where "-" is null. */
 function record(text: string, timestamp: number): Parameters<typeof identify>[0] {

@@ -1,10 +1,10 @@
 // Decides whether the record at a dead letter's origin is the one that failed. Its offset alone does not prove that,
 // because the topic may have been recreated or mirrored, and a framework may have re-encoded or omitted the content.
 
-import { equalBytes } from "../../core/base/bytes.js";
-import { PartView } from "../search/record-view.js";
-import { parseTime } from "../search/scalars.js";
-import { copiesBytes, type DeadLetterContext } from "./context.js";
+import { equalBytes } from "../../core/base/bytes.ts";
+import { PartView } from "../search/record-view.ts";
+import { parseTime } from "../search/scalars.ts";
+import { copiesBytes, type DeadLetterContext } from "./context.ts";
 
 interface Dated {
   readonly key: Uint8Array | null;

@@ -1,17 +1,17 @@
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onTopic } from "../access/rights.js";
-import { requireTopicRight } from "../access/topic-rights.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { waitOnEveryBroker } from "../every-broker.js";
-import { type ReadRecord, RecordReader, requireTopic } from "../records/record-reader.js";
-import { RecordSender } from "../records/record-sender.js";
-import { createTopic } from "../topics/topics.js";
-import type { DeadLetterContext } from "./context.js";
-import { formerLedgerTopic, ledgerTopic } from "./ledger-names.js";
-import type { LetterState } from "./reports.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onTopic } from "../access/rights.ts";
+import { requireTopicRight } from "../access/topic-rights.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { waitOnEveryBroker } from "../every-broker.ts";
+import { type ReadRecord, RecordReader, requireTopic } from "../records/record-reader.ts";
+import { RecordSender } from "../records/record-sender.ts";
+import { createTopic } from "../topics/topics.ts";
+import type { DeadLetterContext } from "./context.ts";
+import { formerLedgerTopic, ledgerTopic } from "./ledger-names.ts";
+import type { LetterState } from "./reports.ts";
 
 /** Identity of a dead letter. The timestamp distinguishes those of a recreated topic, and survives a restore. */
 export type LetterId = readonly [partition: number, offset: number, timestamp: number];

@@ -1,20 +1,20 @@
 // Selects the dead letters of a topic, and groups them by error.
 
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import type { ReadRecord } from "../records/record-reader.js";
-import type { RecordDecoder } from "../registry/record-decoder.js";
-import { hasFilter, Matcher, type RecordFilter } from "../search/record-filter.js";
-import type { SearchedRecord } from "../search/record-view.js";
-import { openTransactionNotes, type SearchBounds, searchBounds, searchRecords } from "../search/search-records.js";
-import { copyRecord } from "../search/search-step.js";
-import { countReason, every, isDoubt, type Verdict } from "../search/verdict.js";
-import { deadLetterContext, errorGroup, type Header, mentionsError, textHeaders } from "./context.js";
-import type { HeaderNames } from "./formats.js";
-import { Ledger } from "./ledger.js";
-import { type DeadLetter, Originals } from "./originals.js";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import type { ReadRecord } from "../records/record-reader.ts";
+import type { RecordDecoder } from "../registry/record-decoder.ts";
+import { hasFilter, Matcher, type RecordFilter } from "../search/record-filter.ts";
+import type { SearchedRecord } from "../search/record-view.ts";
+import { openTransactionNotes, type SearchBounds, searchBounds, searchRecords } from "../search/search-records.ts";
+import { copyRecord } from "../search/search-step.ts";
+import { countReason, every, isDoubt, type Verdict } from "../search/verdict.ts";
+import { deadLetterContext, errorGroup, type Header, mentionsError, textHeaders } from "./context.ts";
+import type { HeaderNames } from "./formats.ts";
+import { Ledger } from "./ledger.ts";
+import { type DeadLetter, Originals } from "./originals.ts";
 import {
   type ContentSource,
   type ErrorGroup,
@@ -22,7 +22,7 @@ import {
   type LetterState,
   OTHER_ERRORS,
   placeText,
-} from "./reports.js";
+} from "./reports.ts";
 
 /** Dead letters of a topic. Each must match every part that is set. */
 export interface Selection {

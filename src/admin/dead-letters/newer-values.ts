@@ -1,16 +1,16 @@
 // In a compacted topic, the last record of a key is its state, so a resend must not replace a newer one.
 
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import type { ReadRecord } from "../records/record-reader.js";
-import { searchRecords } from "../search/search-records.js";
-import { copyRecord } from "../search/search-step.js";
-import { topicConfigs } from "../topics/topic-configs.js";
-import { withoutEarlierFailure } from "./context.js";
-import { isSame } from "./identity.js";
-import { mayRead } from "./originals.js";
-import { OVERWRITE_ADVICE } from "./reports.js";
-import type { Restored } from "./restorer.js";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import type { ReadRecord } from "../records/record-reader.ts";
+import { searchRecords } from "../search/search-records.ts";
+import { copyRecord } from "../search/search-step.ts";
+import { topicConfigs } from "../topics/topic-configs.ts";
+import { withoutEarlierFailure } from "./context.ts";
+import { isSame } from "./identity.ts";
+import { mayRead } from "./originals.ts";
+import { OVERWRITE_ADVICE } from "./reports.ts";
+import type { Restored } from "./restorer.ts";
 
 /** The last record of one key, by partition. A key moves when partitions are added. */
 type LastRecords = Map<number, ReadRecord>;

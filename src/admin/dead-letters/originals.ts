@@ -1,18 +1,18 @@
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { batchBytes, hasBatch, isTransactional } from "../../core/protocol/records/batch.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure } from "../access/rights.js";
-import { requireTopicRight } from "../access/topic-rights.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { topicExists } from "../lookups.js";
-import { type FetchedRecord, recordsIn } from "../records/fetch-records.js";
-import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type ReadRecord, requireTopic } from "../records/record-reader.js";
-import { copyRecord } from "../search/search-step.js";
-import type { Doubt } from "../search/verdict.js";
-import { isTopicName } from "../topics/topic-spec.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { batchBytes, hasBatch, isTransactional } from "../../core/protocol/records/batch.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure } from "../access/rights.ts";
+import { requireTopicRight } from "../access/topic-rights.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { topicExists } from "../lookups.ts";
+import { type FetchedRecord, recordsIn } from "../records/fetch-records.ts";
+import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { type ReadRecord, requireTopic } from "../records/record-reader.ts";
+import { copyRecord } from "../search/search-step.ts";
+import type { Doubt } from "../search/verdict.ts";
+import { isTopicName } from "../topics/topic-spec.ts";
 import {
   copiesBytes,
   copiesHeaders,
@@ -20,10 +20,10 @@ import {
   originDoubt,
   ownHeaders,
   withoutEarlierFailure,
-} from "./context.js";
-import { fetchAt } from "./delivery.js";
-import { identify, isSame } from "./identity.js";
-import type { ContentSource } from "./reports.js";
+} from "./context.ts";
+import { fetchAt } from "./delivery.ts";
+import { identify, isSame } from "./identity.ts";
+import type { ContentSource } from "./reports.ts";
 
 export interface DeadLetter {
   readonly record: ReadRecord;

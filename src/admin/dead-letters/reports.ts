@@ -1,7 +1,7 @@
 // What commands and pages learn about dead letters.
 
-import { counted } from "../../core/base/text.js";
-import { addReasons, type ReasonCount, undecidedLines } from "../search/verdict.js";
+import { counted } from "../../core/base/text.ts";
+import { addReasons, type ReasonCount, undecidedLines } from "../search/verdict.ts";
 
 /** Where the user wants the bytes of resent records to come from. */
 export const CONTENT_SOURCES = ["origin", "dead-letter"] as const;

@@ -1,23 +1,23 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { recordBytes } from "../../core/protocol/records/builder.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { initProducerId, rejectionReason } from "../records/produce-batch.js";
-import { openTransactionNotes, type SearchBounds, searchBounds } from "../search/search-records.js";
-import { countReason } from "../search/verdict.js";
-import { errorGroup } from "./context.js";
-import type { Correction } from "./correction.js";
-import { deliver, findDelivery } from "./delivery.js";
-import { findEarlierResend } from "./earlier-resends.js";
-import { batchId, type Claim, fingerprint, Ledger, letterId, type Outcome } from "./ledger.js";
-import { boundsAround, detached, LetterReader, remaining, type Selection, selectionBounds } from "./letters.js";
-import { checkKeys } from "./newer-values.js";
-import type { DeadLetter } from "./originals.js";
-import { addReport, emptyReport, placeText, type ResendReport } from "./reports.js";
-import { type Restored, Restorer } from "./restorer.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { recordBytes } from "../../core/protocol/records/builder.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { initProducerId, rejectionReason } from "../records/produce-batch.ts";
+import { openTransactionNotes, type SearchBounds, searchBounds } from "../search/search-records.ts";
+import { countReason } from "../search/verdict.ts";
+import { errorGroup } from "./context.ts";
+import type { Correction } from "./correction.ts";
+import { deliver, findDelivery } from "./delivery.ts";
+import { findEarlierResend } from "./earlier-resends.ts";
+import { batchId, type Claim, fingerprint, Ledger, letterId, type Outcome } from "./ledger.ts";
+import { boundsAround, detached, LetterReader, remaining, type Selection, selectionBounds } from "./letters.ts";
+import { checkKeys } from "./newer-values.ts";
+import type { DeadLetter } from "./originals.ts";
+import { addReport, emptyReport, placeText, type ResendReport } from "./reports.ts";
+import { type Restored, Restorer } from "./restorer.ts";
 
 export interface ResendOptions {
   /** Topic to send to instead of each record's origin. */

@@ -1,16 +1,16 @@
-import { partitionForKey } from "../../core/base/partitioner.js";
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { requireTopicRight } from "../access/topic-rights.js";
-import type { Admin } from "../admin.js";
-import { errorFailure } from "../error-failure.js";
-import { internalContents } from "../topics/internal-contents.js";
-import { isTopicName } from "../topics/topic-spec.js";
-import { originDoubt } from "./context.js";
-import { type Correction, corrected } from "./correction.js";
-import { isLedger } from "./ledger-names.js";
-import type { Content, DeadLetter, Originals } from "./originals.js";
+import { partitionForKey } from "../../core/base/partitioner.ts";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { requireTopicRight } from "../access/topic-rights.ts";
+import type { Admin } from "../admin.ts";
+import { errorFailure } from "../error-failure.ts";
+import { internalContents } from "../topics/internal-contents.ts";
+import { isTopicName } from "../topics/topic-spec.ts";
+import { originDoubt } from "./context.ts";
+import { type Correction, corrected } from "./correction.ts";
+import { isLedger } from "./ledger-names.ts";
+import type { Content, DeadLetter, Originals } from "./originals.ts";
 
 /** A record as it was before it failed, and where it goes. */
 export interface Restored extends TopicPartition {

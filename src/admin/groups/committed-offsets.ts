@@ -1,9 +1,9 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { OffsetFetchResponse } from "../../core/protocol/messages/09-offset-fetch.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { fetchStartOffsets } from "./share-offsets.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { OffsetFetchResponse } from "../../core/protocol/messages/09-offset-fetch.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { fetchStartOffsets } from "./share-offsets.ts";
 
 /** Last version of OffsetFetch that identifies topics by name. */
 const LAST_VERSION_WITH_NAMES = 9;

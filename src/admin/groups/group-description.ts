@@ -1,15 +1,15 @@
-import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { decodeAssignment, subscribedTopics } from "../../core/client/consumer-protocol.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { ProtocolError } from "../../core/protocol/protocol-error.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type CommittedOffset, fetchCommitted } from "./committed-offsets.js";
-import { callCoordinator, groupNotFound } from "./groups.js";
-import { partitionLag } from "./partition-lag.js";
-import { type StreamsReport, streamsReport } from "./streams-report.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { decodeAssignment, subscribedTopics } from "../../core/client/consumer-protocol.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { ProtocolError } from "../../core/protocol/protocol-error.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { type CommittedOffset, fetchCommitted } from "./committed-offsets.ts";
+import { callCoordinator, groupNotFound } from "./groups.ts";
+import { partitionLag } from "./partition-lag.ts";
+import { type StreamsReport, streamsReport } from "./streams-report.ts";
 
 export interface GroupMember {
   readonly memberId: string;

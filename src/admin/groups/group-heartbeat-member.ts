@@ -1,7 +1,7 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { Admin } from "../admin.js";
-import { callCoordinator } from "./groups.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { Admin } from "../admin.ts";
+import { callCoordinator } from "./groups.ts";
 
 /**
  * Interval between heartbeats, in ms. It is shorter than the interval that the coordinator

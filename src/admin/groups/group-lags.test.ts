@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { THIS_PROCESS } from "../client/this-process.js";
-import { EARLIEST } from "../records/partition-offsets.js";
-import type { GroupLag } from "../reports.js";
-import { fetchProgress, type RequestedGroup, sumLags } from "./group-lags.js";
+import { type Api, Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { THIS_PROCESS } from "../client/this-process.ts";
+import { EARLIEST } from "../records/partition-offsets.ts";
+import type { GroupLag } from "../reports.ts";
+import { fetchProgress, type RequestedGroup, sumLags } from "./group-lags.ts";
 
 /** Returns the lags of groups that have no members. */
 async function fetchLags(admin: Admin, wanted: readonly RequestedGroup[]): Promise<GroupLag[]> {

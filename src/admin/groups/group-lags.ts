@@ -1,15 +1,15 @@
 // Computes the lag of groups. Lists, topic pages, group pages and charts all take it from here.
 
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { logOffsets, type PartitionWithLeader } from "../records/partition-offsets.js";
-import type { GroupLag } from "../reports.js";
-import { type CommittedOffset, fetchCommitted } from "./committed-offsets.js";
-import { fetchMembers, type GroupMember } from "./group-description.js";
-import { type LagOffsets, partitionLag } from "./partition-lag.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { logOffsets, type PartitionWithLeader } from "../records/partition-offsets.ts";
+import type { GroupLag } from "../reports.ts";
+import { type CommittedOffset, fetchCommitted } from "./committed-offsets.ts";
+import { fetchMembers, type GroupMember } from "./group-description.ts";
+import { type LagOffsets, partitionLag } from "./partition-lag.ts";
 
 /**
  * Maximum number of end offsets to request per round. Groups beyond this limit must wait for the

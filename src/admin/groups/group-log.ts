@@ -1,8 +1,8 @@
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.js";
-import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.js";
-import { GroupRecords } from "../../core/protocol/group-records.js";
-import type { FetchedRecord } from "../records/fetch-records.js";
-import type { Rebalance } from "./group-rebalance-report.js";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.ts";
+import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.ts";
+import { GroupRecords } from "../../core/protocol/group-records.ts";
+import type { FetchedRecord } from "../records/fetch-records.ts";
+import type { Rebalance } from "./group-rebalance-report.ts";
 
 // Derives a group's last rebalance from the records that its coordinator wrote. Holdfast and Apache
 // Kafka write the same records in the same order.

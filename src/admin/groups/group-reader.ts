@@ -1,25 +1,25 @@
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { type Assignor, assignPartitions } from "../../core/client/assignors.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { type Assignor, assignPartitions } from "../../core/client/assignors.ts";
 import {
   decodeAssignment,
   decodeSubscription,
   encodeAssignment,
   encodeSubscription,
-} from "../../core/client/consumer-protocol.js";
-import { type MemberRecovery, memberRecovery } from "../../core/client/member-errors.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { DeniedFailure, deniedRight, needing, onGroup, onTopic, type Right } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
-import { errorFailure } from "../error-failure.js";
-import type { Isolation } from "../records/isolation.js";
-import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type ReadOptions, type ReadRecord, RecordReader, requireTopic } from "../records/record-reader.js";
-import { committedOffsets, coordinatorOf } from "./groups.js";
+} from "../../core/client/consumer-protocol.ts";
+import { type MemberRecovery, memberRecovery } from "../../core/client/member-errors.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, isRetriable } from "../../core/protocol/errors.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { DeniedFailure, deniedRight, needing, onGroup, onTopic, type Right } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { METADATA_REFRESH_MS } from "../client/metadata-refresh.ts";
+import { errorFailure } from "../error-failure.ts";
+import type { Isolation } from "../records/isolation.ts";
+import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { type ReadOptions, type ReadRecord, RecordReader, requireTopic } from "../records/record-reader.ts";
+import { committedOffsets, coordinatorOf } from "./groups.ts";
 
 export interface GroupReadOptions {
   /** Whether to start at the oldest record in partitions without a committed offset. */

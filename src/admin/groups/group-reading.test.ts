@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { FetchRequest } from "../../core/protocol/messages/01-fetch.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { recordPorts } from "../client/record-ports.js";
-import { THIS_PROCESS } from "../client/this-process.js";
-import { fetchGroupProgress } from "./group-reading.js";
+import { type Api, Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { FetchRequest } from "../../core/protocol/messages/01-fetch.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { recordPorts } from "../client/record-ports.ts";
+import { THIS_PROCESS } from "../client/this-process.ts";
+import { fetchGroupProgress } from "./group-reading.ts";
 
 const LOG = { start: 10, end: 40 };
 

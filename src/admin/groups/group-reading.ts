@@ -1,14 +1,14 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { callFetch, LAST_FETCH_WITH_NAMES, recordsIn } from "../records/fetch-records.js";
-import { type Isolation, isolationLevel } from "../records/isolation.js";
-import { type LogOffsets, logOffsets, type PartitionWithLeader } from "../records/partition-offsets.js";
-import type { PartitionReading } from "../reports.js";
-import type { CommittedOffset } from "./committed-offsets.js";
-import type { GroupMember } from "./group-description.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { callFetch, LAST_FETCH_WITH_NAMES, recordsIn } from "../records/fetch-records.ts";
+import { type Isolation, isolationLevel } from "../records/isolation.ts";
+import { type LogOffsets, logOffsets, type PartitionWithLeader } from "../records/partition-offsets.ts";
+import type { PartitionReading } from "../reports.ts";
+import type { CommittedOffset } from "./committed-offsets.ts";
+import type { GroupMember } from "./group-description.ts";
 
 /**
  * Maximum number of bytes to fetch per partition, which is enough for the first unread batch of

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CoordinatorRecord, record, tombstone } from "../../core/coordinator/coordinator-result.js";
-import { newMember } from "../../core/groups/consumer/member.js";
-import { groupEpochRecord, memberRecord, memberTombstones, regexRecord } from "../../core/groups/consumer/records.js";
-import { type Api, Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { GroupRecords } from "../../core/protocol/group-records.js";
-import { lastOffset } from "../../core/protocol/records/batch.js";
-import { buildBatch } from "../../core/protocol/records/builder.js";
-import type { Admin } from "../admin.js";
-import { recordPorts } from "../client/record-ports.js";
-import { THIS_PROCESS } from "../client/this-process.js";
-import { EARLIEST } from "../records/partition-offsets.js";
-import { findRebalance } from "./group-rebalance.js";
+import { type CoordinatorRecord, record, tombstone } from "../../core/coordinator/coordinator-result.ts";
+import { newMember } from "../../core/groups/consumer/member.ts";
+import { groupEpochRecord, memberRecord, memberTombstones, regexRecord } from "../../core/groups/consumer/records.ts";
+import { type Api, Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { GroupRecords } from "../../core/protocol/group-records.ts";
+import { lastOffset } from "../../core/protocol/records/batch.ts";
+import { buildBatch } from "../../core/protocol/records/builder.ts";
+import type { Admin } from "../admin.ts";
+import { recordPorts } from "../client/record-ports.ts";
+import { THIS_PROCESS } from "../client/this-process.ts";
+import { EARLIEST } from "../records/partition-offsets.ts";
+import { findRebalance } from "./group-rebalance.ts";
 
 const ports = await recordPorts();
 

@@ -1,15 +1,15 @@
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { ProtocolError } from "../../core/protocol/protocol-error.js";
-import { baseOffset, batchesIn, lastOffset, maxTimestamp, recordCount } from "../../core/protocol/records/batch.js";
-import { Failure } from "../../runtime/failure.js";
-import { onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { fetchPartition, recordsIn } from "../records/fetch-records.js";
-import { logOffsets } from "../records/partition-offsets.js";
-import { findLastRebalance, type GroupBatch, parseGroupChange } from "./group-log.js";
-import type { RebalanceReport } from "./group-rebalance-report.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { ProtocolError } from "../../core/protocol/protocol-error.ts";
+import { baseOffset, batchesIn, lastOffset, maxTimestamp, recordCount } from "../../core/protocol/records/batch.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onTopic } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { fetchPartition, recordsIn } from "../records/fetch-records.ts";
+import { logOffsets } from "../records/partition-offsets.ts";
+import { findLastRebalance, type GroupBatch, parseGroupChange } from "./group-log.ts";
+import type { RebalanceReport } from "./group-rebalance-report.ts";
 
 /**
  * Maximum total size of the batches to search, in bytes. Most batches contain only committed

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { THIS_PROCESS } from "../client/this-process.js";
-import { commitOffsets, deleteGroup, deleteOffsets } from "./groups.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { THIS_PROCESS } from "../client/this-process.ts";
+import { commitOffsets, deleteGroup, deleteOffsets } from "./groups.ts";
 
 const { NONE, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE } = ErrorCode;
 

@@ -1,15 +1,15 @@
-import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { DeniedFailure, onGroup, onTopic, onTransactionalId, type Right } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { errorFailure, topicNotFound } from "../error-failure.js";
-import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type CommittedOffset, type CommittedOffsets, fetchCommitted } from "./committed-offsets.js";
-import { alterStartOffsets, deleteStartOffsets, type PartitionErrors } from "./share-offsets.js";
-import { type GroupPosition, skipFinished } from "./share-progress.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, isRetriable } from "../../core/protocol/errors.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { DeniedFailure, onGroup, onTopic, onTransactionalId, type Right } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { errorFailure, topicNotFound } from "../error-failure.ts";
+import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { type CommittedOffset, type CommittedOffsets, fetchCommitted } from "./committed-offsets.ts";
+import { alterStartOffsets, deleteStartOffsets, type PartitionErrors } from "./share-offsets.ts";
+import { type GroupPosition, skipFinished } from "./share-progress.ts";
 
 export interface GroupListing {
   readonly group: string;

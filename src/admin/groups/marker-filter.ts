@@ -1,15 +1,15 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
 import {
   baseOffset,
   batchBytes,
   isControl,
   LOG_OVERHEAD_BYTES,
   lastOffset,
-} from "../../core/protocol/records/batch.js";
-import type { StateBatch } from "../../core/shares/state-batches.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { fetchPartition } from "../records/fetch-records.js";
+} from "../../core/protocol/records/batch.ts";
+import type { StateBatch } from "../../core/shares/state-batches.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { fetchPartition } from "../records/fetch-records.ts";
 
 const MAX_FETCHES = 5;
 const FETCH_LIMITS = { bytes: 256 * 1024, waitMs: 0 };

@@ -1,12 +1,12 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { fetchPartition, recordsIn } from "../records/fetch-records.js";
-import type { Isolation } from "../records/isolation.js";
-import type { PartitionReading } from "../reports.js";
-import type { PartitionLag } from "./group-lags.js";
-import { fetchGroupProgress } from "./group-reading.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { fetchPartition, recordsIn } from "../records/fetch-records.ts";
+import type { Isolation } from "../records/isolation.ts";
+import type { PartitionReading } from "../reports.ts";
+import type { PartitionLag } from "./group-lags.ts";
+import { fetchGroupProgress } from "./group-reading.ts";
 
 /** Maximum number of partitions that get a fetch of their own. */
 const MAX_SINGLE_FETCHES = 12;

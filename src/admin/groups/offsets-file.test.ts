@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import { formatOffsets } from "./offsets-file.js";
-import { parseAllOffsets, parseOffsets } from "./offsets-reader.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { decodeTextFile } from "../../core/config/file-text.ts";
+import { formatOffsets } from "./offsets-file.ts";
+import { parseAllOffsets, parseOffsets } from "./offsets-reader.ts";
 
 const PLAIN = "orders,0,1200\norders,1,7\n";
 

@@ -1,7 +1,7 @@
 // Saved offsets, in the CSV format of `kafka-consumer-groups.sh --export`. offsets-reader.ts reads them.
 
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { formatRow, markFormula } from "../spreadsheet-text.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { formatRow, markFormula } from "../spreadsheet-text.ts";
 
 export interface SavedOffset extends TopicPartition {
   /** Absent if the file has no column for groups. */

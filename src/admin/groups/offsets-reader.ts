@@ -1,10 +1,10 @@
 // This build of csv-parse also runs in a browser tab, as the console's routes do.
 import { CsvError, parse } from "csv-parse/browser/esm/sync";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { isJson } from "../../schemas/json-text.js";
-import { markFormula, unmarkFormula } from "../spreadsheet-text.js";
-import type { SavedOffset } from "./offsets-file.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { isJson } from "../../schemas/json-text.ts";
+import { markFormula, unmarkFormula } from "../spreadsheet-text.ts";
+import type { SavedOffset } from "./offsets-file.ts";
 
 const COLUMNS = ["group", "topic", "partition", "offset"];
 /** Other names for the column of the group. If it were ignored, another group's offsets would apply. */

@@ -1,12 +1,12 @@
 // Finds and deletes idle groups and transactional ids, one partition of their topic at a time.
 
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { onCluster, onGroup } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { requestDeletion, retry, treatSilenceAsUnavailable } from "./groups.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, isRetriable } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onCluster, onGroup } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { requestDeletion, retry, treatSilenceAsUnavailable } from "./groups.ts";
 
 const GROUPS_PER_REQUEST = 50;
 /** Errors for a group that has changed since it was found idle. */

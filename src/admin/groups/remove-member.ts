@@ -1,10 +1,10 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { onGroup } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import { describeGroupWithoutLags } from "./group-description.js";
-import { callCoordinator } from "./groups.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { onGroup } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import { describeGroupWithoutLags } from "./group-description.ts";
+import { callCoordinator } from "./groups.ts";
 
 /**
  * Removes the member with this member id, instance id or client id from a group, and returns its

@@ -1,10 +1,10 @@
-import { counted } from "../../core/base/text.js";
-import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { comparePartitions } from "./group-lags.js";
-import { byPartitionName, expandTopics, groupPositions, planResets, type Reset, type ResetPlan } from "./groups.js";
-import type { SavedOffset } from "./offsets-file.js";
+import { counted } from "../../core/base/text.ts";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { comparePartitions } from "./group-lags.ts";
+import { byPartitionName, expandTopics, groupPositions, planResets, type Reset, type ResetPlan } from "./groups.ts";
+import type { SavedOffset } from "./offsets-file.ts";
 
 const NAMED_PARTITIONS = 10;
 

@@ -1,13 +1,13 @@
-import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { DeliveryState, mergeBatches, type StateBatch } from "../../core/shares/state-batches.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { describeGroupWithoutLags } from "./group-description.js";
-import { MarkerFilter } from "./marker-filter.js";
-import type { DeliveriesReport, DeliveryRange } from "./share-deliveries-report.js";
-import { type SharePlace, ShareStateLog } from "./share-state-log.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { DeliveryState, mergeBatches, type StateBatch } from "../../core/shares/state-batches.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { describeGroupWithoutLags } from "./group-description.ts";
+import { MarkerFilter } from "./marker-filter.ts";
+import type { DeliveriesReport, DeliveryRange } from "./share-deliveries-report.ts";
+import { type SharePlace, ShareStateLog } from "./share-state-log.ts";
 
 const MAX_RANGES_PER_STATE = 100;
 const RESPONSE_TIMEOUT_MS = 4_000;

@@ -1,9 +1,9 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import { AcknowledgeType } from "../../core/shares/acknowledgements.js";
-import { Failure } from "../../runtime/failure.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import type { ShareMember } from "./share-member.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import { AcknowledgeType } from "../../core/shares/acknowledgements.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import type { ShareMember } from "./share-member.ts";
 
 /** A fetch for exactly one record. */
 const ONE_RECORD = { maxWaitMs: 500, minBytes: 1, maxBytes: 65_536, maxRecords: 1, batchSize: 1, shareAcquireMode: 1 };

@@ -1,10 +1,10 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { onGroup, onTopic, type Right } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import { errorFailure } from "../error-failure.js";
-import { callCoordinator } from "./groups.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, isRetriable } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onGroup, onTopic, type Right } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import { errorFailure } from "../error-failure.ts";
+import { callCoordinator } from "./groups.ts";
 
 const RESPONSE_TIMEOUT_MS = 5_000;
 /** Time between heartbeats, in ms. It is shorter than the coordinator asks for, so that partitions arrive sooner. */

@@ -1,9 +1,9 @@
 // The requests that stand in for OffsetFetch, OffsetCommit and OffsetDelete if a group is a share group.
 
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import type { BrokerLink } from "../client/broker-link.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
 
 const RESPONSE_TIMEOUT_MS = 4_000;
 

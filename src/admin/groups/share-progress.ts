@@ -1,8 +1,8 @@
-import { isFinished } from "../../core/shares/state-batches.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { CommittedOffset } from "./committed-offsets.js";
-import { ShareStateLog } from "./share-state-log.js";
+import { isFinished } from "../../core/shares/state-batches.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { CommittedOffset } from "./committed-offsets.ts";
+import { ShareStateLog } from "./share-state-log.ts";
 
 export interface GroupPosition extends CommittedOffset {
   /** Upper limit for the records from `committed` on that a share group has finished. */

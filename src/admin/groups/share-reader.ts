@@ -1,23 +1,23 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
-import type { ShareFetchResponse } from "../../core/protocol/messages/78-share-fetch.js";
-import { batchBytes, hasBatch, isControl } from "../../core/protocol/records/batch.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { type AcknowledgementBatch, AcknowledgeType } from "../../core/shares/acknowledgements.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { needing } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { UnsupportedFailure } from "../client/kafka-releases.js";
-import { errorFailure } from "../error-failure.js";
-import { EARLIEST, offsetsAt } from "../records/partition-offsets.js";
-import { type ReadOptions, type ReadRecord, requireTopic } from "../records/record-reader.js";
-import { describeGroup } from "./group-description.js";
-import { callCoordinator, committedOffsets } from "./groups.js";
-import { ShareMember } from "./share-member.js";
-import { alterStartOffsets } from "./share-offsets.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import type { ShareFetchResponse } from "../../core/protocol/messages/78-share-fetch.ts";
+import { batchBytes, hasBatch, isControl } from "../../core/protocol/records/batch.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { type AcknowledgementBatch, AcknowledgeType } from "../../core/shares/acknowledgements.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { needing } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { UnsupportedFailure } from "../client/kafka-releases.ts";
+import { errorFailure } from "../error-failure.ts";
+import { EARLIEST, offsetsAt } from "../records/partition-offsets.ts";
+import { type ReadOptions, type ReadRecord, requireTopic } from "../records/record-reader.ts";
+import { describeGroup } from "./group-description.ts";
+import { callCoordinator, committedOffsets } from "./groups.ts";
+import { ShareMember } from "./share-member.ts";
+import { alterStartOffsets } from "./share-offsets.ts";
 
 export interface ShareReadOptions {
   /** Unique id of the member, of at most 36 characters. */

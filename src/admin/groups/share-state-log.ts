@@ -1,13 +1,13 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.js";
-import { ShareRecords } from "../../core/protocol/share-records.js";
-import { mergeBatches, type StateBatch } from "../../core/shares/state-batches.js";
-import { coordinatorKey, type ShareKey } from "../../core/shares/state-operations.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { RecordReader, requireTopic } from "../records/record-reader.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.ts";
+import { ShareRecords } from "../../core/protocol/share-records.ts";
+import { mergeBatches, type StateBatch } from "../../core/shares/state-batches.ts";
+import { coordinatorKey, type ShareKey } from "../../core/shares/state-operations.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { RecordReader, requireTopic } from "../records/record-reader.ts";
 
 const { ShareSnapshot, ShareUpdate } = ShareRecords;
 /** Number of records at the end of each of the share coordinator's logs that one read covers. */

@@ -1,4 +1,4 @@
-import type { StreamsGroupDescribeResponse } from "../../core/protocol/messages/89-streams-group-describe.js";
+import type { StreamsGroupDescribeResponse } from "../../core/protocol/messages/89-streams-group-describe.ts";
 
 export interface Subtopology {
   readonly id: string;

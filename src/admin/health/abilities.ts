@@ -1,8 +1,8 @@
 // Says what clients can still do, as far as a cluster's findings show it.
 
-import { counted } from "../../core/base/text.js";
-import type { Cause } from "../../core/server/health/findings.js";
-import type { ClusterStatus } from "../reports.js";
+import { counted } from "../../core/base/text.ts";
+import type { Cause } from "../../core/server/health/findings.ts";
+import type { ClusterStatus } from "../reports.ts";
 
 export interface Ability {
   readonly works: "yes" | "partly" | "no";

@@ -1,12 +1,12 @@
-import { hostPortText } from "../../core/base/network-address.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { DescribeLogDirsResponse } from "../../core/protocol/messages/35-describe-log-dirs.js";
-import { type Finding, finding } from "../../core/server/health/findings.js";
-import { reportedFindings } from "../../core/server/health/reported-findings.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { HealthReports } from "../broker-health.js";
-import type { DirectoryMoves } from "./planned-work.js";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { DescribeLogDirsResponse } from "../../core/protocol/messages/35-describe-log-dirs.ts";
+import { type Finding, finding } from "../../core/server/health/findings.ts";
+import { reportedFindings } from "../../core/server/health/reported-findings.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { HealthReports } from "../broker-health.ts";
+import type { DirectoryMoves } from "./planned-work.ts";
 
 const TIMEOUT_MS = 3_000;
 /** A fenced broker may know why it is fenced. But it is often paused or gone, and must not delay the status for long. */

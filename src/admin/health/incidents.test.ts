@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CAUSE_NAMES, type Cause, finding } from "../../core/server/health/findings.js";
-import { clientAbilities } from "./abilities.js";
-import { describeIncident, findIncidents } from "./incidents.js";
-import { ordered } from "./summary.js";
+import { CAUSE_NAMES, type Cause, finding } from "../../core/server/health/findings.ts";
+import { clientAbilities } from "./abilities.ts";
+import { describeIncident, findIncidents } from "./incidents.ts";
+import { ordered } from "./summary.ts";
 
 function told(...found: (readonly [Cause, number?])[]): string[] {
   const findings = ordered(found.map(([cause, node]) => finding(cause, node ?? null, `${cause} ${node}`)));

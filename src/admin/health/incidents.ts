@@ -1,7 +1,7 @@
 // Sorts a cluster's problems into causes and their effects, for `status` and the console.
 
-import { type Cause, type Finding, ruleOf } from "../../core/server/health/findings.js";
-import { ABSENCES, OUTAGES } from "./summary.js";
+import { type Cause, type Finding, ruleOf } from "../../core/server/health/findings.ts";
+import { ABSENCES, OUTAGES } from "./summary.ts";
 
 export interface Incident {
   /** Findings of one kind, such as one for each broker that is down. */

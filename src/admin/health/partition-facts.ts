@@ -1,12 +1,12 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { lacksReplica, type PartitionFacts } from "../../core/server/health/cluster-findings.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { type MoveProgress, withProgress } from "../reassignments/progress.js";
-import type { TopicReport } from "../reports.js";
-import { fetchReassignments } from "../topics/reassignments.js";
-import { topicConfigs } from "../topics/topic-configs.js";
-import { describeTopics } from "../topics/topics.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { lacksReplica, type PartitionFacts } from "../../core/server/health/cluster-findings.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { type MoveProgress, withProgress } from "../reassignments/progress.ts";
+import type { TopicReport } from "../reports.ts";
+import { fetchReassignments } from "../topics/reassignments.ts";
+import { topicConfigs } from "../topics/topic-configs.ts";
+import { describeTopics } from "../topics/topics.ts";
 
 const TIMEOUT_MS = 3_000;
 

@@ -1,6 +1,6 @@
-import { counted, formatBytes } from "../../core/base/text.js";
-import type { MoveProgress } from "../reassignments/progress.js";
-import type { PartitionMove, Progress } from "../reports.js";
+import { counted, formatBytes } from "../../core/base/text.ts";
+import type { MoveProgress } from "../reassignments/progress.ts";
+import type { PartitionMove, Progress } from "../reports.ts";
 
 /** A broker's moves between its log directories. */
 export interface DirectoryMoves {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { assessCluster, type PartitionFacts } from "../../core/server/health/cluster-findings.js";
-import { type Finding, finding } from "../../core/server/health/findings.js";
-import { beyondSummary, ordered, summarize } from "./summary.js";
+import { assessCluster, type PartitionFacts } from "../../core/server/health/cluster-findings.ts";
+import { type Finding, finding } from "../../core/server/health/findings.ts";
+import { beyondSummary, ordered, summarize } from "./summary.ts";
 
 interface Scene {
   /** The partitions of topic "a", by how they differ from a healthy one. */

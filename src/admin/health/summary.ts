@@ -1,4 +1,4 @@
-import { CAUSE_NAMES, type Cause, type Finding, LEVELS } from "../../core/server/health/findings.js";
+import { CAUSE_NAMES, type Cause, type Finding, LEVELS } from "../../core/server/health/findings.ts";
 
 /** The size of the cluster, as far as this user can see it. */
 export interface Extent {

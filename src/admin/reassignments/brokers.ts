@@ -1,18 +1,18 @@
-import { counted } from "../../core/base/text.js";
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onCluster, onTopic } from "../access/rights.js";
-import { type Admin, findController, throwIfError } from "../admin.js";
-import { alterConfigs, configEntries } from "../configs.js";
-import type { PartitionReport } from "../reports.js";
-import { electLeaders } from "../topics/elections.js";
-import { fetchReassignments } from "../topics/reassignments.js";
-import { describeTopics } from "../topics/topics.js";
-import { addedBy, topicsOf } from "./execution.js";
-import { type Move, type PlanBroker, planBalance, planDrain } from "./plan.js";
-import { ClusterLogs } from "./progress.js";
+import { counted } from "../../core/base/text.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onCluster, onTopic } from "../access/rights.ts";
+import { type Admin, findController, throwIfError } from "../admin.ts";
+import { alterConfigs, configEntries } from "../configs.ts";
+import type { PartitionReport } from "../reports.ts";
+import { electLeaders } from "../topics/elections.ts";
+import { fetchReassignments } from "../topics/reassignments.ts";
+import { describeTopics } from "../topics/topics.ts";
+import { addedBy, topicsOf } from "./execution.ts";
+import { type Move, type PlanBroker, planBalance, planDrain } from "./plan.ts";
+import { ClusterLogs } from "./progress.ts";
 
 /** First version of DescribeCluster that includes fenced brokers. */
 const FIRST_VERSION_WITH_FENCED = 2;

@@ -1,11 +1,11 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import { alterReassignments, fetchReassignments, type Placement } from "../topics/reassignments.js";
-import type { Move } from "./plan.js";
-import { requireIntactRemainder } from "./shrinking.js";
-import { releaseThrottles, throttleMoves } from "./throttles.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import { alterReassignments, fetchReassignments, type Placement } from "../topics/reassignments.ts";
+import type { Move } from "./plan.ts";
+import { requireIntactRemainder } from "./shrinking.ts";
+import { releaseThrottles, throttleMoves } from "./throttles.ts";
 
 export function topicsOf(partitions: readonly TopicPartition[]): string[] {
   return [...new Set(partitions.map(({ topic }) => topic))];

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { addedBy } from "./execution.js";
-import { type Move, type PlanBroker, type PlanPartition, planBalance, planDrain } from "./plan.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { addedBy } from "./execution.ts";
+import { type Move, type PlanBroker, type PlanPartition, planBalance, planDrain } from "./plan.ts";
 
 const idsUpTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 const brokersIn = (ids: readonly number[], racks: number): PlanBroker[] =>

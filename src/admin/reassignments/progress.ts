@@ -1,13 +1,13 @@
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import { describeLogDirectories, type LogDirectory } from "../log-directories.js";
-import type { Reassignment } from "../reports.js";
-import { fetchReassignments } from "../topics/reassignments.js";
-import { describeTopics } from "../topics/topics.js";
-import type { Move } from "./plan.js";
-import { runningBrokers } from "./throttles.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import { describeLogDirectories, type LogDirectory } from "../log-directories.ts";
+import type { Reassignment } from "../reports.ts";
+import { fetchReassignments } from "../topics/reassignments.ts";
+import { describeTopics } from "../topics/topics.ts";
+import type { Move } from "./plan.ts";
+import { runningBrokers } from "./throttles.ts";
 
 export const POLL_MS = 200;
 /** Interval between reports of the copied bytes, in ms. Each report lists the logs of all brokers. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { parseRate } from "./rate.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { parseRate } from "./rate.ts";
 
 test("a rate may have a unit, but not one that could mean bits", () => {
   for (const text of ["1572864", "1536kB", "1.5MB", " 1.5 MiB/s", "1.5m"])

@@ -1,8 +1,8 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { damageOf, damageText, fetchHealth } from "../broker-health.js";
-import type { Move } from "./plan.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { damageOf, damageText, fetchHealth } from "../broker-health.ts";
+import type { Move } from "./plan.ts";
 
 /**
  * Throws a `Failure` if a move only removes replicas, and all remaining ones are known to be damaged. Such a

@@ -1,4 +1,4 @@
-import type { ThrottleSide } from "../../core/replication/throttles/replication-throttles.js";
+import type { ThrottleSide } from "../../core/replication/throttles/replication-throttles.ts";
 
 /** A topic's lists of throttled replicas; "" if a list is not set. */
 export type ThrottleLists = Readonly<Record<ThrottleSide, string>>;

@@ -2,16 +2,16 @@ import {
   THROTTLE_CONFIGS,
   THROTTLE_SIDES,
   type ThrottleSide,
-} from "../../core/replication/throttles/replication-throttles.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { unfencedBrokers } from "../client/metadata-views.js";
-import { alterConfigs, type ConfigChange, configEntries } from "../configs.js";
-import type { Reassignment } from "../reports.js";
-import { fetchReassignments } from "../topics/reassignments.js";
-import { topicConfigs } from "../topics/topic-configs.js";
-import { describeTopics } from "../topics/topics.js";
-import { isThrottleOfMove, type ThrottleLists } from "./throttle-lists.js";
+} from "../../core/replication/throttles/replication-throttles.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { unfencedBrokers } from "../client/metadata-views.ts";
+import { alterConfigs, type ConfigChange, configEntries } from "../configs.ts";
+import type { Reassignment } from "../reports.ts";
+import { fetchReassignments } from "../topics/reassignments.ts";
+import { topicConfigs } from "../topics/topic-configs.ts";
+import { describeTopics } from "../topics/topics.ts";
+import { isThrottleOfMove, type ThrottleLists } from "./throttle-lists.ts";
 
 /** Longest value that a config can have. */
 const MAX_LIST_LENGTH = 32_767;

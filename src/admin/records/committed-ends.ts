@@ -1,9 +1,9 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { isRetriable } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { LATEST, offsetsAt } from "./partition-offsets.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { isRetriable } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { LATEST, offsetsAt } from "./partition-offsets.ts";
 
 /** Maximum time to wait for markers, in ms. A partition without enough replicas never accepts its marker. */
 const MARKER_TIMEOUT_MS = 10_000;

@@ -1,5 +1,5 @@
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /** Thrown if a broker responds to a fetch with CORRUPT_MESSAGE. Retrying does not help. */
 export class DamagedBatchFailure extends Failure {

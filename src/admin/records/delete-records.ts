@@ -1,15 +1,15 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { HOW_TO_LIFT } from "../../core/metadata/protection.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { RecordDeletion } from "../reports.js";
-import { protectedTopics } from "../topics/protection.js";
-import { topicConfigs } from "../topics/topic-configs.js";
-import { describeTopics } from "../topics/topics.js";
-import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { HOW_TO_LIFT } from "../../core/metadata/protection.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onTopic } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { RecordDeletion } from "../reports.ts";
+import { protectedTopics } from "../topics/protection.ts";
+import { topicConfigs } from "../topics/topic-configs.ts";
+import { describeTopics } from "../topics/topics.ts";
+import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.ts";
 
 const RESPONSE_TIMEOUT_MS = 30_000;
 

@@ -1,19 +1,19 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { ZERO_UUID } from "../../core/base/uuid.js";
-import { AbortedBatches, type AbortedTransaction } from "../../core/client/aborted-batches.js";
-import { Apis, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { batchBytes, isControl, lastOffset } from "../../core/protocol/records/batch.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import type { Input } from "../../core/protocol/schema.js";
-import { Failure } from "../../runtime/failure.js";
-import { onTopic } from "../access/rights.js";
-import { throwIfError } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { DamagedBatchFailure } from "./damaged-batch.js";
-import { type Isolation, isolationLevel } from "./isolation.js";
-import type { ReadLink, RecordSource } from "./record-source.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { ZERO_UUID } from "../../core/base/uuid.ts";
+import { AbortedBatches, type AbortedTransaction } from "../../core/client/aborted-batches.ts";
+import { Apis, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { batchBytes, isControl, lastOffset } from "../../core/protocol/records/batch.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import type { Input } from "../../core/protocol/schema.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onTopic } from "../access/rights.ts";
+import { throwIfError } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { DamagedBatchFailure } from "./damaged-batch.ts";
+import { type Isolation, isolationLevel } from "./isolation.ts";
+import type { ReadLink, RecordSource } from "./record-source.ts";
 
 /**
  * Last version of Fetch that identifies topics by name. From version 11 on, followers also serve

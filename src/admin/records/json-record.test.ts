@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type IgnoredInput, parseJsonRecord } from "./json-record.js";
+import { type IgnoredInput, parseJsonRecord } from "./json-record.ts";
 
 const nothingIgnored = (): IgnoredInput => ({ timestamps: 0, fields: new Set() });
 const read = (text: string, ignored = nothingIgnored()) => parseJsonRecord(new TextEncoder().encode(text), ignored);

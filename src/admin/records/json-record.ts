@@ -1,6 +1,6 @@
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
-import { parseMembers } from "../../schemas/json-text.js";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure, messageOf } from "../../runtime/failure.ts";
+import { parseMembers } from "../../schemas/json-text.ts";
 
 /**
  * The parts of JSON records that were ignored: a count of the timestamps, and the names of unknown

@@ -1,11 +1,11 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { describeTopics } from "../topics/topics.js";
-import type { Isolation } from "./isolation.js";
-import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
-import { type ReadRecord, RecordReader } from "./record-reader.js";
-import type { RecordSource } from "./record-source.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { describeTopics } from "../topics/topics.ts";
+import type { Isolation } from "./isolation.ts";
+import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.ts";
+import { type ReadRecord, RecordReader } from "./record-reader.ts";
+import type { RecordSource } from "./record-source.ts";
 
 export interface NewestRecords {
   /** Records, oldest first: ordered by timestamp, and within a partition by offset. */

@@ -1,11 +1,11 @@
-import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onTopic } from "../access/rights.js";
-import { errorFailure, topicNotFound } from "../error-failure.js";
-import { type Isolation, isolationLevel } from "./isolation.js";
-import type { ReadLink, RecordSource } from "./record-source.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onTopic } from "../access/rights.ts";
+import { errorFailure, topicNotFound } from "../error-failure.ts";
+import { type Isolation, isolationLevel } from "./isolation.ts";
+import type { ReadLink, RecordSource } from "./record-source.ts";
 
 /** Special timestamps in ListOffsets requests. */
 export const EARLIEST = -2;

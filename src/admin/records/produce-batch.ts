@@ -1,10 +1,10 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onTopic } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onTopic } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
 
 /** Last version of Produce that identifies topics by name. */
 const LAST_PRODUCE_WITH_NAMES = 12;

@@ -1,12 +1,12 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, deniedRight, onTopic, onTransactionalId, type Right } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { findCoordinator } from "../groups/groups.js";
-import { maxTransactionTimeoutMs } from "../transactions.js";
-import type { ProducerIdentity } from "./produce-batch.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, deniedRight, onTopic, onTransactionalId, type Right } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { findCoordinator } from "../groups/groups.ts";
+import { maxTransactionTimeoutMs } from "../transactions.ts";
+import type { ProducerIdentity } from "./produce-batch.ts";
 
 const RESPONSE_TIMEOUT_MS = 4_000;
 const RETRY_PAUSE_MS = 20;

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis } from "../../core/protocol/apis.js";
-import type { FetchRequest } from "../../core/protocol/messages/01-fetch.js";
-import type { ListOffsetsRequest } from "../../core/protocol/messages/02-list-offsets.js";
-import { buildBatch } from "../../core/protocol/records/builder.js";
-import type { Admin } from "../admin.js";
-import { recordPorts } from "../client/record-ports.js";
-import { THIS_PROCESS } from "../client/this-process.js";
-import { EARLIEST } from "./partition-offsets.js";
-import { RecordReader } from "./record-reader.js";
+import { type Api, Apis } from "../../core/protocol/apis.ts";
+import type { FetchRequest } from "../../core/protocol/messages/01-fetch.ts";
+import type { ListOffsetsRequest } from "../../core/protocol/messages/02-list-offsets.ts";
+import { buildBatch } from "../../core/protocol/records/builder.ts";
+import type { Admin } from "../admin.ts";
+import { recordPorts } from "../client/record-ports.ts";
+import { THIS_PROCESS } from "../client/this-process.ts";
+import { EARLIEST } from "./partition-offsets.ts";
+import { RecordReader } from "./record-reader.ts";
 
 test("a reader without `follow` stops if an unclean leader election has discarded the last records", async () => {
   const ports = await recordPorts();

@@ -1,5 +1,5 @@
-import { AbortedBatches, type AbortedTransaction } from "../../core/client/aborted-batches.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.js";
+import { AbortedBatches, type AbortedTransaction } from "../../core/client/aborted-batches.ts";
+import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.ts";
 import {
   baseOffset,
   batchBytes,
@@ -8,20 +8,20 @@ import {
   isLogAppendTime,
   lastOffset,
   recordCount,
-} from "../../core/protocol/records/batch.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onTopic } from "../access/rights.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
-import { ThrottledFailure } from "../client/throttle.js";
-import { errorFailure } from "../error-failure.js";
-import type { OffsetRange } from "../reports.js";
-import { DamagedBatchFailure } from "./damaged-batch.js";
-import { type FetchedPartition, fetchFrom } from "./fetch-records.js";
-import type { Isolation } from "./isolation.js";
-import { EARLIEST, LATEST, listOffsets } from "./partition-offsets.js";
-import type { RecordSource } from "./record-source.js";
+} from "../../core/protocol/records/batch.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onTopic } from "../access/rights.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { METADATA_REFRESH_MS } from "../client/metadata-refresh.ts";
+import { ThrottledFailure } from "../client/throttle.ts";
+import { errorFailure } from "../error-failure.ts";
+import type { OffsetRange } from "../reports.ts";
+import { DamagedBatchFailure } from "./damaged-batch.ts";
+import { type FetchedPartition, fetchFrom } from "./fetch-records.ts";
+import type { Isolation } from "./isolation.ts";
+import { EARLIEST, LATEST, listOffsets } from "./partition-offsets.ts";
+import type { RecordSource } from "./record-source.ts";
 
 export interface ReadRecord {
   readonly topic: string;

@@ -1,22 +1,22 @@
-import { partitionForKey } from "../../core/base/partitioner.js";
-import type { CodecId } from "../../core/ports/compression.js";
-import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.js";
-import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure, type FailureCode, messageOf } from "../../runtime/failure.js";
-import { DeniedFailure, deniedRight, onTopic, onTransactionalId } from "../access/rights.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { METADATA_REFRESH_MS } from "../client/metadata-refresh.js";
-import { ThrottledFailure } from "../client/throttle.js";
-import { failureCode } from "../error-failure.js";
+import { partitionForKey } from "../../core/base/partitioner.ts";
+import type { CodecId } from "../../core/ports/compression.ts";
+import { ErrorCode, errorMessage, isRetriable } from "../../core/protocol/errors.ts";
+import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure, type FailureCode, messageOf } from "../../runtime/failure.ts";
+import { DeniedFailure, deniedRight, onTopic, onTransactionalId } from "../access/rights.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { METADATA_REFRESH_MS } from "../client/metadata-refresh.ts";
+import { ThrottledFailure } from "../client/throttle.ts";
+import { failureCode } from "../error-failure.ts";
 import {
   initProducerId,
   type ProduceResult,
   produceBatch,
   produceUnacknowledged,
   rejectionReason,
-} from "./produce-batch.js";
-import type { ProducerTransaction } from "./producer-transaction.js";
+} from "./produce-batch.ts";
+import type { ProducerTransaction } from "./producer-transaction.ts";
 
 export interface SentBatch {
   readonly partition: number;

@@ -1,6 +1,6 @@
-import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import type { ClientRuntime } from "../client/client-runtime.js";
+import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import type { ClientRuntime } from "../client/client-runtime.ts";
 
 export type ReadLink = Pick<BrokerLink, "call" | "versionOf" | "requireVersion">;
 

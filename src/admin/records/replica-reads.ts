@@ -1,23 +1,23 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { type Api, Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { FetchRequest, FetchResponse } from "../../core/protocol/messages/01-fetch.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { type Api, Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { FetchRequest, FetchResponse } from "../../core/protocol/messages/01-fetch.ts";
 import {
   DEBUGGING_REPLICA,
   type ListOffsetsRequest,
   type ListOffsetsResponse,
-} from "../../core/protocol/messages/02-list-offsets.js";
-import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.js";
-import { abbreviate } from "../../core/server/health/findings.js";
-import { NoResponseFailure } from "../../runtime/failure.js";
-import { DeniedFailure, onTopic } from "../access/rights.js";
-import { type Admin, findController } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import type { ClientRuntime } from "../client/client-runtime.js";
-import { callFetch, LAST_FETCH_WITH_NAMES } from "./fetch-records.js";
-import { isolationLevel } from "./isolation.js";
-import { LATEST } from "./partition-offsets.js";
-import type { ReadLink, RecordSource } from "./record-source.js";
+} from "../../core/protocol/messages/02-list-offsets.ts";
+import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.ts";
+import { abbreviate } from "../../core/server/health/findings.ts";
+import { NoResponseFailure } from "../../runtime/failure.ts";
+import { DeniedFailure, onTopic } from "../access/rights.ts";
+import { type Admin, findController } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import type { ClientRuntime } from "../client/client-runtime.ts";
+import { callFetch, LAST_FETCH_WITH_NAMES } from "./fetch-records.ts";
+import { isolationLevel } from "./isolation.ts";
+import { LATEST } from "./partition-offsets.ts";
+import type { ReadLink, RecordSource } from "./record-source.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
 /** Time for which a silent broker is not probed again, in ms. */

@@ -1,5 +1,5 @@
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode, errorMessage, errorName } from "../../core/protocol/errors.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode, errorMessage, errorName } from "../../core/protocol/errors.ts";
 import {
   baseOffset,
   baseSequence,
@@ -14,19 +14,19 @@ import {
   producerEpoch,
   producerId,
   recordCount,
-} from "../../core/protocol/records/batch.js";
-import { CODEC_NAMES } from "../../core/protocol/records/compression.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { describeConfigs } from "../configs.js";
-import { groupPositions, listGroups } from "../groups/groups.js";
-import type { PartitionReport } from "../reports.js";
-import { fetchEligibleReplicas, fetchReplicaEndOffset } from "../topics/replica-state.js";
-import { describeTopics } from "../topics/topics.js";
-import { fetchFrom } from "./fetch-records.js";
-import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
+} from "../../core/protocol/records/batch.ts";
+import { CODEC_NAMES } from "../../core/protocol/records/compression.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { Failure, messageOf } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { describeConfigs } from "../configs.ts";
+import { groupPositions, listGroups } from "../groups/groups.ts";
+import type { PartitionReport } from "../reports.ts";
+import { fetchEligibleReplicas, fetchReplicaEndOffset } from "../topics/replica-state.ts";
+import { describeTopics } from "../topics/topics.ts";
+import { fetchFrom } from "./fetch-records.ts";
+import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.ts";
 
 /** State of one replica and, if a record is traced, the replica's copy of the record's batch. */
 export interface ReplicaTrace {

@@ -1,13 +1,13 @@
 // Finds the records of the reassignments and tiered topics that a rebuilt quorum has forgotten.
 
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { NoResponseFailure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { BrokerHealth, HealthReports } from "../broker-health.js";
-import type { PartitionReport, RecoveryReport, ReplicaEvidence } from "../reports.js";
-import { type PartitionEvidence, UNKNOWN } from "./replica-evidence.js";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { NoResponseFailure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerHealth, HealthReports } from "../broker-health.ts";
+import type { PartitionReport, RecoveryReport, ReplicaEvidence } from "../reports.ts";
+import { type PartitionEvidence, UNKNOWN } from "./replica-evidence.ts";
 
 type UnassignedLog = BrokerHealth["unassigned"][number] & { readonly broker: number };
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { PartitionRecovery, ReplicaEvidence } from "../reports.js";
-import { planRecovery } from "./recovery-plan.js";
+import type { PartitionRecovery, ReplicaEvidence } from "../reports.ts";
+import { planRecovery } from "./recovery-plan.ts";
 
 function replica(broker: number, fields: Partial<ReplicaEvidence> = {}): ReplicaEvidence {
   const log = { start: 0, end: 100, lastEpoch: 1, highWatermark: 100, damage: null, holes: [] };

@@ -1,7 +1,7 @@
-import { countOffsets, offsetsText, subtractRanges } from "../../core/base/offset-ranges.js";
-import type { OffsetRange, PartitionRecovery, ReplicaEvidence } from "../reports.js";
-import { isAvailable, type PartitionEvidence, unreadableRanges } from "./replica-evidence.js";
-import { brokersText, uncleanElection } from "./unclean-election.js";
+import { countOffsets, offsetsText, subtractRanges } from "../../core/base/offset-ranges.ts";
+import type { OffsetRange, PartitionRecovery, ReplicaEvidence } from "../reports.ts";
+import { isAvailable, type PartitionEvidence, unreadableRanges } from "./replica-evidence.ts";
+import { brokersText, uncleanElection } from "./unclean-election.ts";
 
 const NOTHING = { waitFor: [], elects: null, lostEnd: null, unreadable: [] } as const;
 

@@ -1,18 +1,18 @@
-import { subtractRanges } from "../../core/base/offset-ranges.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onCluster } from "../access/rights.js";
-import { type Admin, findController, type QuorumView, throwIfError } from "../admin.js";
-import { fetchHealth, type HealthReports, summarizeDamage } from "../broker-health.js";
-import type { OffsetRange, PartitionRecovery, RecoveryReport, VoterState } from "../reports.js";
-import { electLeaders } from "../topics/elections.js";
-import { alterReassignments } from "../topics/reassignments.js";
-import { describeTopics } from "../topics/topics.js";
-import { findForgottenTopics, findUnassignedRecords, withUnassigned } from "./forgotten.js";
-import { planRecovery } from "./recovery-plan.js";
-import { fetchEvidence } from "./replica-evidence.js";
-import { exclusionsIn } from "./store-takeover.js";
+import { subtractRanges } from "../../core/base/offset-ranges.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onCluster } from "../access/rights.ts";
+import { type Admin, findController, type QuorumView, throwIfError } from "../admin.ts";
+import { fetchHealth, type HealthReports, summarizeDamage } from "../broker-health.ts";
+import type { OffsetRange, PartitionRecovery, RecoveryReport, VoterState } from "../reports.ts";
+import { electLeaders } from "../topics/elections.ts";
+import { alterReassignments } from "../topics/reassignments.ts";
+import { describeTopics } from "../topics/topics.ts";
+import { findForgottenTopics, findUnassignedRecords, withUnassigned } from "./forgotten.ts";
+import { planRecovery } from "./recovery-plan.ts";
+import { fetchEvidence } from "./replica-evidence.ts";
+import { exclusionsIn } from "./store-takeover.ts";
 
 export interface RecoveryScope {
   /** Topics to examine; null for all topics. */

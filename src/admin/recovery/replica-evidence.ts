@@ -1,11 +1,11 @@
-import { subtractRanges } from "../../core/base/offset-ranges.js";
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { rankedEpoch } from "../../core/metadata/election-verdict.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { damageOf, fetchHealth, type HealthReports, type ReplicaHealth } from "../broker-health.js";
-import type { OffsetRange, PartitionRecovery, PartitionReport, RemoteEvidence, ReplicaEvidence } from "../reports.js";
-import { fetchAllEligibleReplicas, fetchReplicaEndOffset } from "../topics/replica-state.js";
+import { subtractRanges } from "../../core/base/offset-ranges.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { rankedEpoch } from "../../core/metadata/election-verdict.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { damageOf, fetchHealth, type HealthReports, type ReplicaHealth } from "../broker-health.ts";
+import type { OffsetRange, PartitionRecovery, PartitionReport, RemoteEvidence, ReplicaEvidence } from "../reports.ts";
+import { fetchAllEligibleReplicas, fetchReplicaEndOffset } from "../topics/replica-state.ts";
 
 export type PartitionEvidence = Pick<PartitionRecovery, "topic" | "partition" | "leader" | "replicas" | "remote">;
 

@@ -1,10 +1,10 @@
-import type { StoreExclusion } from "../../core/replication/tiers/tier-manager.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { onCluster } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import { fetchHealth, type HealthReports } from "../broker-health.js";
-import { alterConfigs } from "../configs.js";
-import { setRetentionHold } from "../retention/retention.js";
+import type { StoreExclusion } from "../../core/replication/tiers/tier-manager.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { onCluster } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import { fetchHealth, type HealthReports } from "../broker-health.ts";
+import { alterConfigs } from "../configs.ts";
+import { setRetentionHold } from "../retention/retention.ts";
 
 const TAKEOVER_CONFIG = "holdfast.remote.store.takeover";
 const POLL_MS = 500;

@@ -1,13 +1,13 @@
-import { offsetsText } from "../../core/base/offset-ranges.js";
+import { offsetsText } from "../../core/base/offset-ranges.ts";
 import {
   electionVerdict,
   type LogReport,
   type ReplicaFacts,
   supersedes,
   uncleanLeader,
-} from "../../core/metadata/election-verdict.js";
-import type { OffsetRange, RemoteEvidence, ReplicaEvidence } from "../reports.js";
-import { isAvailable, trustedEnd } from "./replica-evidence.js";
+} from "../../core/metadata/election-verdict.ts";
+import type { OffsetRange, RemoteEvidence, ReplicaEvidence } from "../reports.ts";
+import { isAvailable, trustedEnd } from "./replica-evidence.ts";
 
 /** The effect of an unclean election on one partition. */
 export interface UncleanElection {

@@ -1,6 +1,6 @@
-import { type MockRequest, ok, type Reply } from "../../console/server/mock-service.test.support.js";
-import type { SchemaVersion } from "../../console/shapes.js";
-import { isJson } from "../../schemas/json-text.js";
+import { type MockRequest, ok, type Reply } from "../../console/server/mock-service.test.support.ts";
+import type { SchemaVersion } from "../../console/shapes.ts";
+import { isJson } from "../../schemas/json-text.ts";
 
 interface Posted {
   readonly schema: string;

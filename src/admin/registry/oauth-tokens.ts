@@ -1,7 +1,7 @@
-import { Failure } from "../../runtime/failure.js";
-import { type IssuerError, requestToken } from "../../runtime/oauth/issuer-requests.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import type { OAuthClient } from "./registry-access.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type IssuerError, requestToken } from "../../runtime/oauth/issuer-requests.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import type { OAuthClient } from "./registry-access.ts";
 
 const TIMEOUT_MS = 3_000;
 /** Fraction of a token's lifetime after which the token is replaced. */

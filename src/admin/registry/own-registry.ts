@@ -1,7 +1,7 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { ClientRuntime } from "../client/client-runtime.js";
-import { basicAuthorization } from "../client/service-address.js";
-import type { RegistryAccess } from "./registry-access.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ClientRuntime } from "../client/client-runtime.ts";
+import { basicAuthorization } from "../client/service-address.ts";
+import type { RegistryAccess } from "./registry-access.ts";
 
 /** Environment variable with the address of the built-in registry of the cluster in `KAFKA_BROKERS`. */
 export const REGISTRY_VARIABLE = "HOLDFAST_REGISTRY_URL";

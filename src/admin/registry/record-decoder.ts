@@ -1,9 +1,9 @@
-import { Failure } from "../../runtime/failure.js";
-import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
-import type { ReadRecord } from "../records/record-reader.js";
-import type { DecodedParts } from "../search/record-view.js";
-import type { RegistryAccess } from "./registry-access.js";
-import type { SchemaRegistry } from "./schema-registry.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../schemas/schema-id.ts";
+import type { ReadRecord } from "../records/record-reader.ts";
+import type { DecodedParts } from "../search/record-view.ts";
+import type { RegistryAccess } from "./registry-access.ts";
+import type { SchemaRegistry } from "./schema-registry.ts";
 
 /**
  * Number of lookups without a decoded record after which no more schemas are requested. Binary data
@@ -66,7 +66,7 @@ export class RecordDecoder {
     if (keys.length === 0 || this.prepared === placeOf(record)) return null;
     const place = placeOf(record);
     this.prepared = place;
-    return import("./schema-registry.js").then(async ({ SchemaRegistry }) => {
+    return import("./schema-registry.ts").then(async ({ SchemaRegistry }) => {
       this.registry ??= "load" in this.access ? this.access : new SchemaRegistry(this.access);
       const { registry } = this;
       const { whenUnavailable } = this.options;

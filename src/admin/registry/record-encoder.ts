@@ -1,13 +1,13 @@
 import { isUtf8 } from "node:buffer";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { Outline } from "../../schemas/outline.js";
-import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
-import { DecodingError } from "../../schemas/shown-value.js";
-import { EncodingError } from "../../schemas/typed-value.js";
-import type { RegistryAccess } from "./registry-access.js";
-import { parseSchemaChoice } from "./schema-choice.js";
-import { type SchemaEncoder, SchemaRegistry } from "./schema-registry.js";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Outline } from "../../schemas/outline.ts";
+import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.ts";
+import { DecodingError } from "../../schemas/shown-value.ts";
+import { EncodingError } from "../../schemas/typed-value.ts";
+import type { RegistryAccess } from "./registry-access.ts";
+import { parseSchemaChoice } from "./schema-choice.ts";
+import { type SchemaEncoder, SchemaRegistry } from "./schema-registry.ts";
 
 const UTF8 = new TextDecoder();
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { CertificateAuthority } from "../../cluster/security/certificates.js";
-import { mockService, ok } from "../../console/server/mock-service.test.support.js";
-import { registryAccess } from "./registry-access.js";
-import { RegistryHttp } from "./registry-http.js";
+import { CertificateAuthority } from "../../cluster/security/certificates.ts";
+import { mockService, ok } from "../../console/server/mock-service.test.support.ts";
+import { registryAccess } from "./registry-access.ts";
+import { RegistryHttp } from "./registry-http.ts";
 
 async function serve(t: TestContext, ...how: Parameters<typeof mockService>): Promise<URL> {
   const { url, close } = await mockService(...how);

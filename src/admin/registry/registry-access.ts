@@ -1,10 +1,10 @@
 import type { SecureContextOptions } from "node:tls";
-import { PropertyValues } from "../../core/config/file-config.js";
-import type { NamedValues } from "../../core/config/listener-values.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
-import { secureContextOptions } from "../../runtime/network/tls-settings.js";
-import { basicAuthorization } from "../client/service-address.js";
+import { PropertyValues } from "../../core/config/file-config.ts";
+import type { NamedValues } from "../../core/config/listener-values.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { TlsSettingError } from "../../runtime/network/tls-setting-error.ts";
+import { secureContextOptions } from "../../runtime/network/tls-settings.ts";
+import { basicAuthorization } from "../client/service-address.ts";
 
 /** The addresses of a schema registry, and the credentials for it. */
 export interface RegistryAccess {

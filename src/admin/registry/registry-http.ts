@@ -1,16 +1,16 @@
-import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.js";
-import { Failure } from "../../runtime/failure.js";
+import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.ts";
+import { Failure } from "../../runtime/failure.ts";
 import {
   exchange,
   type HttpOutcome,
   type HttpResponse,
   requestsRetry,
   retryAdvice,
-} from "../../runtime/http/http-exchange.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import { CURL_PASSWORD_LOGIN, type ServiceAddress, serviceAddress } from "../client/service-address.js";
-import { OAuthTokens } from "./oauth-tokens.js";
-import type { RegistryAccess } from "./registry-access.js";
+} from "../../runtime/http/http-exchange.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import { CURL_PASSWORD_LOGIN, type ServiceAddress, serviceAddress } from "../client/service-address.ts";
+import { OAuthTokens } from "./oauth-tokens.ts";
+import type { RegistryAccess } from "./registry-access.ts";
 
 const MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
 /** Time limit for a read, in ms. It is short because a page of records waits for its schemas. */

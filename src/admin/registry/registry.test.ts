@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
-import { toMessages } from "../../console/server/records/records.js";
-import { createCodec } from "../../schemas/codec.js";
-import { splitSchemaId } from "../../schemas/schema-id.js";
-import { toShownDecimal } from "../../schemas/shown-value.js";
-import { recordPorts } from "../client/record-ports.js";
-import { SchemaRegistry } from "./schema-registry.js";
+import { toMessages } from "../../console/server/records/records.ts";
+import { createCodec } from "../../schemas/codec.ts";
+import { splitSchemaId } from "../../schemas/schema-id.ts";
+import { toShownDecimal } from "../../schemas/shown-value.ts";
+import { recordPorts } from "../client/record-ports.ts";
+import { SchemaRegistry } from "./schema-registry.ts";
 
 const ORDER = JSON.stringify({
   type: "record",

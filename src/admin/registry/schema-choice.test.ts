@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { detectSchemaType } from "./schema-choice.js";
+import { detectSchemaType } from "./schema-choice.ts";
 
 test("the type of a schema is detected from its text", () => {
   const cases: [string, string | null][] = [

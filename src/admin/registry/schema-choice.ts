@@ -1,4 +1,4 @@
-import type { NewSchema, SchemaChoice } from "./registry-reports.js";
+import type { NewSchema, SchemaChoice } from "./registry-reports.ts";
 
 const PROTO_STATEMENT = /^[ \t\uFEFF]*((syntax|edition)\s*=|(package|import|option|message|enum)\s)/m;
 

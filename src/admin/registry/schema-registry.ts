@@ -1,19 +1,19 @@
-import { concatBytes } from "../../core/base/bytes.js";
-import { contextOf } from "../../registry/subject-names.js";
-import { Failure } from "../../runtime/failure.js";
-import { setTimeout, wallMs } from "../../runtime/time/real-time.js";
-import type { Codec } from "../../schemas/codec.js";
-import { compactJson } from "../../schemas/json-text.js";
-import { MAX_REFERENCES } from "../../schemas/limits.js";
-import { indexBytes, protobufBody } from "../../schemas/message-index.js";
-import type { Outline } from "../../schemas/outline.js";
-import { type DataWithSchemaId, prependSchemaId } from "../../schemas/schema-id.js";
-import { type DecodedValue, DecodingError, type ShownValue } from "../../schemas/shown-value.js";
-import { EncodingError, type Reference } from "../../schemas/typed-value.js";
-import type { RegistryAccess } from "./registry-access.js";
-import { isUnavailable, RegistryFailure, RegistryHttp, subjectSegment } from "./registry-http.js";
-import type { SchemaChoice, SchemaVersion } from "./registry-reports.js";
-import { Subjects } from "./subjects.js";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { contextOf } from "../../registry/subject-names.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { setTimeout, wallMs } from "../../runtime/time/real-time.ts";
+import type { Codec } from "../../schemas/codec.ts";
+import { compactJson } from "../../schemas/json-text.ts";
+import { MAX_REFERENCES } from "../../schemas/limits.ts";
+import { indexBytes, protobufBody } from "../../schemas/message-index.ts";
+import type { Outline } from "../../schemas/outline.ts";
+import { type DataWithSchemaId, prependSchemaId } from "../../schemas/schema-id.ts";
+import { type DecodedValue, DecodingError, type ShownValue } from "../../schemas/shown-value.ts";
+import { EncodingError, type Reference } from "../../schemas/typed-value.ts";
+import type { RegistryAccess } from "./registry-access.ts";
+import { isUnavailable, RegistryFailure, RegistryHttp, subjectSegment } from "./registry-http.ts";
+import type { SchemaChoice, SchemaVersion } from "./registry-reports.ts";
+import { Subjects } from "./subjects.ts";
 
 /**
  * Delay before a failed schema request is retried, in ms. Without this delay, every record on a
@@ -191,7 +191,7 @@ export class SchemaRegistry {
    * cannot be read, because registering or checking them reports that.
    */
   async warnings(subject: string, schema: SchemaText, previous: SchemaText | null): Promise<string[]> {
-    const { schemaWarnings } = await import("../../schemas/warnings.js");
+    const { schemaWarnings } = await import("../../schemas/warnings.ts");
     const resolve = async ({ type, schema: text, references }: SchemaText) => ({
       type,
       text,
@@ -433,7 +433,7 @@ function cacheKey({ id, subject }: SchemaKey): string {
 
 /** Creates a codec. Its code is loaded only now, because most clusters have no schemas. */
 async function loadCodec(type: string, text: string, references: readonly Reference[]): Promise<Codec> {
-  return (await import("../../schemas/codec.js")).createCodec(type, text, references);
+  return (await import("../../schemas/codec.ts")).createCodec(type, text, references);
 }
 
 function asEncodingError(error: unknown): unknown {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type MockRequest, mockService, ok, type Reply } from "../../console/server/mock-service.test.support.js";
-import { splitSchemaId } from "../../schemas/schema-id.js";
-import { avroRecord, MockRegistry } from "./mock-registry.test.support.js";
-import { SchemaRegistry } from "./schema-registry.js";
-import { parseNewSchema, UncheckedSchemaFailure } from "./subjects.js";
+import { type MockRequest, mockService, ok, type Reply } from "../../console/server/mock-service.test.support.ts";
+import { splitSchemaId } from "../../schemas/schema-id.ts";
+import { avroRecord, MockRegistry } from "./mock-registry.test.support.ts";
+import { SchemaRegistry } from "./schema-registry.ts";
+import { parseNewSchema, UncheckedSchemaFailure } from "./subjects.ts";
 
 async function open(t: TestContext, mock = new MockRegistry(), respond = mock.respond) {
   const service = await mockService(respond);

@@ -1,7 +1,7 @@
-import { Failure } from "../../runtime/failure.js";
-import { indentJson } from "../../schemas/json-text.js";
-import { RegistryFailure, type RegistryHttp, subjectSegment } from "./registry-http.js";
-import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "./registry-reports.js";
+import { Failure } from "../../runtime/failure.ts";
+import { indentJson } from "../../schemas/json-text.ts";
+import { RegistryFailure, type RegistryHttp, subjectSegment } from "./registry-http.ts";
+import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "./registry-reports.ts";
 
 /**
  * Maximum number of subjects whose latest version is shown in the list. Each of them needs a
@@ -89,7 +89,7 @@ export class Subjects {
         schema: indentJson(schema) ?? schema,
         references: references ?? [],
         ...(schemaType === "PROTOBUF"
-          ? (await import("../../schemas/protobuf/proto-summary.js")).summarizeProto(schema)
+          ? (await import("../../schemas/protobuf/proto-summary.ts")).summarizeProto(schema)
           : {}),
       });
     }

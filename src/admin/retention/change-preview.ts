@@ -1,15 +1,15 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { affectsRetention, limitOf, shortenings } from "../../core/metadata/shortening.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { clusterTimeMs } from "../cluster-time.js";
-import { alterConfigs, type ConfigChange, type Resource } from "../configs.js";
-import { type ListedOffset, type LogOffsets, listOffsetsByLeader, logOffsets } from "../records/partition-offsets.js";
-import type { PartitionReport, RetentionLoss, RetentionPreview, TopicReport } from "../reports.js";
-import { withTiers } from "../topics/tiers.js";
-import { fetchLeaderSizes } from "../topics/topic-figures.js";
-import { describeTopics } from "../topics/topics.js";
-import { type ChangedRetention, fetchChangedRetention } from "./changed-topics.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { affectsRetention, limitOf, shortenings } from "../../core/metadata/shortening.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { clusterTimeMs } from "../cluster-time.ts";
+import { alterConfigs, type ConfigChange, type Resource } from "../configs.ts";
+import { type ListedOffset, type LogOffsets, listOffsetsByLeader, logOffsets } from "../records/partition-offsets.ts";
+import type { PartitionReport, RetentionLoss, RetentionPreview, TopicReport } from "../reports.ts";
+import { withTiers } from "../topics/tiers.ts";
+import { fetchLeaderSizes } from "../topics/topic-figures.ts";
+import { describeTopics } from "../topics/topics.ts";
+import { type ChangedRetention, fetchChangedRetention } from "./changed-topics.ts";
 
 /** The limits that a change lowers; infinity for the others. */
 interface NewLimits {

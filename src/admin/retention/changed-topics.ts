@@ -1,11 +1,11 @@
-import { unitFactor } from "../../core/config/synonyms.js";
-import { RETENTION_CONFIGS, type Retention, withOverrides } from "../../core/metadata/shortening.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { type Admin, connectToBroker } from "../admin.js";
-import { unfencedBrokers } from "../client/metadata-views.js";
-import { type ConfigChange, configEntries, RESOURCE_TYPES, type Resource } from "../configs.js";
+import { unitFactor } from "../../core/config/synonyms.ts";
+import { RETENTION_CONFIGS, type Retention, withOverrides } from "../../core/metadata/shortening.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { type Admin, connectToBroker } from "../admin.ts";
+import { unfencedBrokers } from "../client/metadata-views.ts";
+import { type ConfigChange, configEntries, RESOURCE_TYPES, type Resource } from "../configs.ts";
 
 /** Ids of ConfigSource. A lower one takes precedence. */
 const SOURCE = { topic: 1, broker: 2, allBrokers: 3 } as const;

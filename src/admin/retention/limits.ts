@@ -1,8 +1,8 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { onCluster, onTopic } from "../access/rights.js";
-import { throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { RESOURCE_TYPES, SOURCES } from "../configs.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { onCluster, onTopic } from "../access/rights.ts";
+import { throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { RESOURCE_TYPES, SOURCES } from "../configs.ts";
 
 const RESOURCES_PER_REQUEST = 1_000;
 /** Broker configs that set `retention.ms`, by precedence. As in Apache Kafka, a topic reports their value as its default. */

@@ -1,5 +1,5 @@
 // An Avro schema has no imports: it only names the types that other files define.
-import type { SchemaFormat } from "./part-formats.js";
+import type { SchemaFormat } from "./part-formats.ts";
 
 type File = SchemaFormat["files"][number];
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { Failure } from "../../runtime/failure.js";
-import { equalityCondition } from "./condition.js";
-import { Matcher } from "./record-filter.js";
-import type { SearchedRecord } from "./record-view.js";
-import { isDoubt, type Verdict } from "./verdict.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { equalityCondition } from "./condition.ts";
+import { Matcher } from "./record-filter.ts";
+import type { SearchedRecord } from "./record-view.ts";
+import { isDoubt, type Verdict } from "./verdict.ts";
 
 // Properties of conditions, on generated input. HOLDFAST_CONDITION_SEEDS sets the number of seeds.
 

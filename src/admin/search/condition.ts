@@ -1,7 +1,7 @@
 // Parses conditions such as `json.total > 100 && key != null`.
 
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { DECIMAL, parseTime } from "./scalars.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { DECIMAL, parseTime } from "./scalars.ts";
 
 const ROOTS = ["json", "key", "value", "headers", "partition", "offset", "timestamp"] as const;
 const COMPARISONS = ["==", "!=", "===", "!==", "<", "<=", ">", ">="] as const;

@@ -1,7 +1,7 @@
-import { NANOS_PER_DAY } from "../../schemas/iso-times.js";
-import { type Comparison, isMethod, JSON_NUMBER, pathText } from "./condition.js";
-import { compareDecimals, DECIMAL, parseTime, type Time } from "./scalars.js";
-import { type Doubt, isDoubt, type Verdict } from "./verdict.js";
+import { NANOS_PER_DAY } from "../../schemas/iso-times.ts";
+import { type Comparison, isMethod, JSON_NUMBER, pathText } from "./condition.ts";
+import { compareDecimals, DECIMAL, parseTime, type Time } from "./scalars.ts";
+import { type Doubt, isDoubt, type Verdict } from "./verdict.ts";
 
 /** Negative if the value is below the constant, and NaN if they are unequal without an order. */
 type Order = number | Doubt;

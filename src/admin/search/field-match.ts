@@ -1,12 +1,12 @@
 // The evaluator of conditions. A comparison holds if any value at its path fits, and != is the opposite of ==.
 
-import { isJson, quoteLongNumbers } from "../../schemas/json-text.js";
-import { type Comparison, type Condition, isMethod, isPlace, JSON_NUMBER, type Path, pathText } from "./condition.js";
-import { BYTES, Constant, NOT_ASCII } from "./constant.js";
-import { member, similarName, testFields } from "./field-walk.js";
-import type { PartView, RecordTest } from "./record-view.js";
-import { DECIMAL, normalize, parseTime, unescaped } from "./scalars.js";
-import { every, isDoubt, not, some, type Verdict } from "./verdict.js";
+import { isJson, quoteLongNumbers } from "../../schemas/json-text.ts";
+import { type Comparison, type Condition, isMethod, isPlace, JSON_NUMBER, type Path, pathText } from "./condition.ts";
+import { BYTES, Constant, NOT_ASCII } from "./constant.ts";
+import { member, similarName, testFields } from "./field-walk.ts";
+import type { PartView, RecordTest } from "./record-view.ts";
+import { DECIMAL, normalize, parseTime, unescaped } from "./scalars.ts";
+import { every, isDoubt, not, some, type Verdict } from "./verdict.ts";
 
 /** Number of records that a comparison must have decided before it rules out others without parsing them. */
 const PARSED_RECORDS = 1_000;

@@ -1,7 +1,7 @@
 // Follows a path through JSON. A missing field is null, unless the data suggests that the path is misspelt.
 
-import { type PathStep, pathText } from "./condition.js";
-import { type Doubt, some, type Verdict } from "./verdict.js";
+import { type PathStep, pathText } from "./condition.ts";
+import { type Doubt, some, type Verdict } from "./verdict.ts";
 
 /** Tests a value. `names` lead to it. */
 export type FieldTest = (value: unknown, names: readonly string[]) => Verdict;

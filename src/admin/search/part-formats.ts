@@ -1,6 +1,6 @@
 // Formats that a user chooses for keys and values, because their bytes do not reveal them.
 
-import type { SchemaPart } from "../../schemas/schema-id.js";
+import type { SchemaPart } from "../../schemas/schema-id.ts";
 
 export const NUMBER_FORMATS = ["short", "int", "long", "float", "double"] as const;
 export type NumberFormat = (typeof NUMBER_FORMATS)[number];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { numberReader } from "./part-readers.js";
-import { schemaReader } from "./schema-reader.js";
+import { numberReader } from "./part-readers.ts";
+import { schemaReader } from "./schema-reader.ts";
 
 const bytes = (hex: string): Uint8Array => Buffer.from(hex, "hex");
 

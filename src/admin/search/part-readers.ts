@@ -1,8 +1,8 @@
-import { counted } from "../../core/base/text.js";
-import type { SchemaPart } from "../../schemas/schema-id.js";
-import { toShownFloat, toShownFloat32 } from "../../schemas/shown-value.js";
-import type { NumberFormat } from "./part-formats.js";
-import type { DecodedParts, SearchedRecord } from "./record-view.js";
+import { counted } from "../../core/base/text.ts";
+import type { SchemaPart } from "../../schemas/schema-id.ts";
+import { toShownFloat, toShownFloat32 } from "../../schemas/shown-value.ts";
+import type { NumberFormat } from "./part-formats.ts";
+import type { DecodedParts, SearchedRecord } from "./record-view.ts";
 
 /** Big-endian numbers, as Java's serializers write them. */
 const NUMBERS = {

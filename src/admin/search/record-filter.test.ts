@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { Matcher, parseFilter, type RecordFilter } from "./record-filter.js";
-import type { SearchedRecord } from "./record-view.js";
+import { Matcher, parseFilter, type RecordFilter } from "./record-filter.ts";
+import type { SearchedRecord } from "./record-view.ts";
 
 const ORDER: SearchedRecord = {
   partition: 2,

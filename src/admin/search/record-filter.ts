@@ -1,9 +1,9 @@
-import { Failure } from "../../runtime/failure.js";
-import { type Condition, comparisonsIn, type Path, parseCondition, pathText } from "./condition.js";
-import { compileCondition, presenceTest } from "./field-match.js";
-import { type DecodedParts, PartView, type RecordTest, RecordView, type SearchedRecord } from "./record-view.js";
-import { unescaped } from "./scalars.js";
-import { countReason, every, isDoubt, type ReasonCount, undecidedLines, type Verdict } from "./verdict.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type Condition, comparisonsIn, type Path, parseCondition, pathText } from "./condition.ts";
+import { compileCondition, presenceTest } from "./field-match.ts";
+import { type DecodedParts, PartView, type RecordTest, RecordView, type SearchedRecord } from "./record-view.ts";
+import { unescaped } from "./scalars.ts";
+import { countReason, every, isDoubt, type ReasonCount, undecidedLines, type Verdict } from "./verdict.ts";
 
 /** The records to find. A record must match every part that is set. */
 export interface RecordFilter {

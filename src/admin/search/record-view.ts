@@ -1,6 +1,6 @@
-import { tokenize } from "../../schemas/json-text.js";
-import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
-import type { Doubt, Verdict } from "./verdict.js";
+import { tokenize } from "../../schemas/json-text.ts";
+import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.ts";
+import type { Doubt, Verdict } from "./verdict.ts";
 
 /** The parts of a record that a filter can test. */
 export interface SearchedRecord {

@@ -1,6 +1,6 @@
 // Reads numbers and times in text, without rounding.
 
-import { NANOS_PER_DAY, parseIsoDate, parseIsoInstant, parseIsoLocal, parseIsoTime } from "../../schemas/iso-times.js";
+import { NANOS_PER_DAY, parseIsoDate, parseIsoInstant, parseIsoLocal, parseIsoTime } from "../../schemas/iso-times.ts";
 
 /** A decimal number: its sign, whole part, fraction and exponent. */
 export const DECIMAL = /^([-+]?)(?=\.?\d)(\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { readSchemaFiles } from "./schema-files.js";
-import { schemaReader } from "./schema-reader.js";
+import { readSchemaFiles } from "./schema-files.ts";
+import { schemaReader } from "./schema-reader.ts";
 
 /** Decodes the bytes with the first of the files. */
 function decode(hex: string, texts: Record<string, string>, message?: string) {

@@ -1,9 +1,9 @@
 // Finds the files that a schema file needs, in the usual layouts of projects.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { decodeLossily, decodeTextFile } from "../../core/config/file-text.js";
-import { avroNeighbours } from "./avro-neighbours.js";
-import { importsOf, type SchemaFormat } from "./part-formats.js";
+import { decodeLossily, decodeTextFile } from "../../core/config/file-text.ts";
+import { avroNeighbours } from "./avro-neighbours.ts";
+import { importsOf, type SchemaFormat } from "./part-formats.ts";
 
 type File = SchemaFormat["files"][number];
 

@@ -1,16 +1,16 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { concatBytes } from "../../core/base/bytes.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { ByteSource } from "../../schemas/byte-source.js";
-import { createCodec } from "../../schemas/codec.js";
-import { SchemaError } from "../../schemas/limits.js";
-import { decodeProtobuf, readMessageIndexes } from "../../schemas/protobuf/proto-decoder.js";
-import { ProtoLayouts } from "../../schemas/protobuf/proto-layouts.js";
-import { ProtoSchema } from "../../schemas/protobuf/proto-schema.js";
-import { DecodingError } from "../../schemas/shown-value.js";
-import { avroNeighbours } from "./avro-neighbours.js";
-import { importsOf, type SchemaFormat } from "./part-formats.js";
-import type { PartContent, PartReader } from "./part-readers.js";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { ByteSource } from "../../schemas/byte-source.ts";
+import { createCodec } from "../../schemas/codec.ts";
+import { SchemaError } from "../../schemas/limits.ts";
+import { decodeProtobuf, readMessageIndexes } from "../../schemas/protobuf/proto-decoder.ts";
+import { ProtoLayouts } from "../../schemas/protobuf/proto-layouts.ts";
+import { ProtoSchema } from "../../schemas/protobuf/proto-schema.ts";
+import { DecodingError } from "../../schemas/shown-value.ts";
+import { avroNeighbours } from "./avro-neighbours.ts";
+import { importsOf, type SchemaFormat } from "./part-formats.ts";
+import type { PartContent, PartReader } from "./part-readers.ts";
 
 /** Length of the zero byte and schema id that a registry's serializers put first. */
 const FRAME_BYTES = 5;

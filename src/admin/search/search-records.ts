@@ -1,11 +1,11 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { type ReadOptions, requireTopic } from "../records/record-reader.js";
-import type { RecordSource } from "../records/record-source.js";
-import { type StepOptions, searchStep } from "./search-step.js";
-import { MAX_STEP_PARTITIONS, type SearchCursor } from "./stepped-search.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { type ReadOptions, requireTopic } from "../records/record-reader.ts";
+import type { RecordSource } from "../records/record-source.ts";
+import { type StepOptions, searchStep } from "./search-step.ts";
+import { MAX_STEP_PARTITIONS, type SearchCursor } from "./stepped-search.ts";
 
 const RETRY_LIMIT_MS = 60_000;
 

@@ -1,7 +1,7 @@
 // The reader of every search, forward or backward, for commands and the console.
 
-import { AbortedBatches } from "../../core/client/aborted-batches.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.js";
+import { AbortedBatches } from "../../core/client/aborted-batches.ts";
+import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.ts";
 import {
   baseOffset,
   batchBytes,
@@ -10,19 +10,19 @@ import {
   isLogAppendTime,
   lastOffset,
   recordCount,
-} from "../../core/protocol/records/batch.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { Failure } from "../../runtime/failure.js";
-import { DeniedFailure, onTopic } from "../access/rights.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { ThrottledFailure } from "../client/throttle.js";
-import { errorFailure } from "../error-failure.js";
-import { DamagedBatchFailure } from "../records/damaged-batch.js";
-import { type FetchedPartition, fetchFrom } from "../records/fetch-records.js";
-import { logOffsets } from "../records/partition-offsets.js";
-import { type ReadOptions, type ReadRecord, requireTopic } from "../records/record-reader.js";
-import type { RecordSource } from "../records/record-source.js";
-import { firstMatches, type SearchCursor, type StepRequest, type StepResult } from "./stepped-search.js";
+} from "../../core/protocol/records/batch.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { DeniedFailure, onTopic } from "../access/rights.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { ThrottledFailure } from "../client/throttle.ts";
+import { errorFailure } from "../error-failure.ts";
+import { DamagedBatchFailure } from "../records/damaged-batch.ts";
+import { type FetchedPartition, fetchFrom } from "../records/fetch-records.ts";
+import { logOffsets } from "../records/partition-offsets.ts";
+import { type ReadOptions, type ReadRecord, requireTopic } from "../records/record-reader.ts";
+import type { RecordSource } from "../records/record-source.ts";
+import { firstMatches, type SearchCursor, type StepRequest, type StepResult } from "./stepped-search.ts";
 
 const FETCH_BYTES = 4 * 1024 * 1024;
 /** Maximum number of leaders in one step, which bounds its memory. */

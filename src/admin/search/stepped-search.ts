@@ -1,7 +1,7 @@
 // Finds the oldest or newest matches in steps of one fetch per leader. All state is in the cursors, so the console's
 // page can drive a search, and cancels it by not requesting the next step.
 
-import { addReasons, type ReasonCount } from "./verdict.js";
+import { addReasons, type ReasonCount } from "./verdict.ts";
 
 /** Maximum number of partitions in one step. */
 export const MAX_STEP_PARTITIONS = 100;

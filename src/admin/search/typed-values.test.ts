@@ -3,11 +3,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { type Codec, createCodec } from "../../schemas/codec.js";
-import { prependSchemaId } from "../../schemas/schema-id.js";
-import { Matcher } from "./record-filter.js";
-import { isDoubt } from "./verdict.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { type Codec, createCodec } from "../../schemas/codec.ts";
+import { prependSchemaId } from "../../schemas/schema-id.ts";
+import { Matcher } from "./record-filter.ts";
+import { isDoubt } from "./verdict.ts";
 
 const SEEDS = Number(process.env.HOLDFAST_CONDITION_SEEDS ?? 500);
 /** With these numbers for the answers, && is the minimum, || the maximum, and ! the difference from 1. */

@@ -1,6 +1,6 @@
 // A filter answers yes, no, or that it cannot tell. The third answer spreads as SQL's UNKNOWN does.
 
-import { counted } from "../../core/base/text.js";
+import { counted } from "../../core/base/text.ts";
 
 export interface Doubt {
   /** Why the filter cannot tell. It names no record, so that records can be counted by reason. */

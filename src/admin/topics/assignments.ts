@@ -1,4 +1,4 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /**
  * Parses `NAME=VALUE` arguments. Throws a usage `Failure` if one is invalid or a name is repeated.

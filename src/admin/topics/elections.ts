@@ -1,14 +1,14 @@
-import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { onCluster } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import { retry } from "../groups/groups.js";
-import { fetchEvidence, type PartitionEvidence } from "../recovery/replica-evidence.js";
-import { uncleanElection } from "../recovery/unclean-election.js";
-import type { ElectionKind, ElectionPlan, PartitionReport } from "../reports.js";
-import { describeTopics } from "./topics.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onCluster } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import { retry } from "../groups/groups.ts";
+import { fetchEvidence, type PartitionEvidence } from "../recovery/replica-evidence.ts";
+import { uncleanElection } from "../recovery/unclean-election.ts";
+import type { ElectionKind, ElectionPlan, PartitionReport } from "../reports.ts";
+import { describeTopics } from "./topics.ts";
 
 /** Election types in Kafka's protocol. */
 const ELECTION_TYPES: Readonly<Record<ElectionKind, number>> = { preferred: 0, unclean: 1 };

@@ -1,10 +1,10 @@
-import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.ts";
 import {
   GROUP_COORDINATOR,
   SHARE_COORDINATOR,
   TRANSACTION_COORDINATOR,
-} from "../../core/metadata/coordinator-types.js";
-import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.js";
+} from "../../core/metadata/coordinator-types.ts";
+import { SCHEMAS_TOPIC } from "../../core/replication/conditional-append.ts";
 
 const CONTENTS: ReadonlyMap<string, string> = new Map([
   [GROUP_COORDINATOR.topic, "all groups and their committed offsets"],

@@ -1,6 +1,6 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { type Address, BrokerLink } from "../client/broker-link.js";
-import { pause, type ReadinessOptions } from "../readiness.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { type Address, BrokerLink } from "../client/broker-link.ts";
+import { pause, type ReadinessOptions } from "../readiness.ts";
 
 const POLL_MS = 10;
 /** Maximum number of polls, because a damaged replica may never be able to lead. */

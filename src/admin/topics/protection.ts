@@ -1,8 +1,8 @@
-import { PROTECTED } from "../../core/metadata/protection.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { alterConfigs } from "../configs.js";
-import { topicConfigs } from "./topic-configs.js";
+import { PROTECTED } from "../../core/metadata/protection.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { alterConfigs } from "../configs.ts";
+import { topicConfigs } from "./topic-configs.ts";
 
 /** Protects a topic from deletion and from a shorter retention, or lifts that protection. */
 export async function setProtection(admin: Admin, name: string, isProtected: boolean): Promise<void> {

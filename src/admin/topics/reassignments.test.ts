@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { spreadReplicas } from "./reassignments.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { spreadReplicas } from "./reassignments.ts";
 
 const at = (partition: number, ...replicas: number[]) => ({ partition, replicas });
 

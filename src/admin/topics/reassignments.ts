@@ -1,11 +1,11 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { onCluster } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { PartitionReport, Reassignment } from "../reports.js";
-import { describeTopics } from "./topics.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onCluster } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { PartitionReport, Reassignment } from "../reports.ts";
+import { describeTopics } from "./topics.ts";
 
 const DECISION_TIMEOUT_MS = 30_000;
 /** A controller limits the number of records that one request may write. */

@@ -1,13 +1,13 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { DEBUGGING_REPLICA } from "../../core/protocol/messages/02-list-offsets.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { DEBUGGING_REPLICA } from "../../core/protocol/messages/02-list-offsets.ts";
 import type {
   DescribeTopicPartitionsRequest,
   DescribeTopicPartitionsResponse,
-} from "../../core/protocol/messages/75-describe-topic-partitions.js";
-import type { Admin } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { LATEST, listOffsets } from "../records/partition-offsets.js";
+} from "../../core/protocol/messages/75-describe-topic-partitions.ts";
+import type { Admin } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { LATEST, listOffsets } from "../records/partition-offsets.ts";
 
 const TIMEOUT_MS = 2_000;
 

@@ -1,12 +1,12 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
-import { isInternalTopic } from "../../core/metadata/coordinator-types.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { Admin } from "../admin.js";
-import { EARLIEST_LOCAL, LATEST_TIERED, listOffsetsByLeader, logOffsets } from "../records/partition-offsets.js";
-import type { PartitionTiers, TopicReport } from "../reports.js";
-import { topicConfigs } from "./topic-configs.js";
-import { reportTopics } from "./topics.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.ts";
+import { isInternalTopic } from "../../core/metadata/coordinator-types.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { Admin } from "../admin.ts";
+import { EARLIEST_LOCAL, LATEST_TIERED, listOffsetsByLeader, logOffsets } from "../records/partition-offsets.ts";
+import type { PartitionTiers, TopicReport } from "../reports.ts";
+import { topicConfigs } from "./topic-configs.ts";
+import { reportTopics } from "./topics.ts";
 
 const TIERED_CONFIG = "remote.storage.enable";
 /** First version of ListOffsets that has both special timestamps. An older broker would search for them as times. */

@@ -1,6 +1,6 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { Admin } from "../admin.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { Admin } from "../admin.ts";
 
 const TOPIC_RESOURCE = 2;
 const CONFIGS_PER_REQUEST = 1_000;

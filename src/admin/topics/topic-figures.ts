@@ -1,13 +1,13 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import { fetchGroupStates, fetchProgress, type GroupTotals, sumLags, topicsOf } from "../groups/group-lags.js";
-import { listGroups } from "../groups/groups.js";
-import { describeLogDirectories } from "../log-directories.js";
-import { type LogOffsets, logOffsets } from "../records/partition-offsets.js";
-import type { TopicFigures, TopicGroup, TopicGroups, TopicReport } from "../reports.js";
-import { topicConfigs } from "./topic-configs.js";
-import { describeTopics } from "./topics.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import { fetchGroupStates, fetchProgress, type GroupTotals, sumLags, topicsOf } from "../groups/group-lags.ts";
+import { listGroups } from "../groups/groups.ts";
+import { describeLogDirectories } from "../log-directories.ts";
+import { type LogOffsets, logOffsets } from "../records/partition-offsets.ts";
+import type { TopicFigures, TopicGroup, TopicGroups, TopicReport } from "../reports.ts";
+import { topicConfigs } from "./topic-configs.ts";
+import { describeTopics } from "./topics.ts";
 
 /** Maximum number of groups that the topic list counts, because more would take too long. */
 const MAX_GROUPS = 1_000;

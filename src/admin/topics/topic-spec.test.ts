@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { parseBootstrapServers } from "../client/addresses.js";
-import { parseTopicSpec } from "./topic-spec.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { parseBootstrapServers } from "../client/addresses.ts";
+import { parseTopicSpec } from "./topic-spec.ts";
 
 const isUsageFailure = (error: unknown): boolean => error instanceof Failure && error.exitCode === ExitCode.usage;
 

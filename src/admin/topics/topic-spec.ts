@@ -1,4 +1,4 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /** A topic to create. Null values select the broker's defaults. */
 export interface TopicSpec {

@@ -1,15 +1,15 @@
-import { Apis, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { onTopic } from "../access/rights.js";
-import { type Admin, throwIfError } from "../admin.js";
-import type { BrokerLink } from "../client/broker-link.js";
-import { topicNotFound } from "../error-failure.js";
-import { isDeleted, waitOnEveryBroker } from "../every-broker.js";
-import type { RecordSource } from "../records/record-source.js";
-import type { TopicReport } from "../reports.js";
-import { internalContents } from "./internal-contents.js";
-import type { TopicSpec } from "./topic-spec.js";
+import { Apis, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { onTopic } from "../access/rights.ts";
+import { type Admin, throwIfError } from "../admin.ts";
+import type { BrokerLink } from "../client/broker-link.ts";
+import { topicNotFound } from "../error-failure.ts";
+import { isDeleted, waitOnEveryBroker } from "../every-broker.ts";
+import type { RecordSource } from "../records/record-source.ts";
+import type { TopicReport } from "../reports.ts";
+import { internalContents } from "./internal-contents.ts";
+import type { TopicSpec } from "./topic-spec.ts";
 
 /**
  * Time allowed for the controller to handle a request, in ms. After that time the broker responds

@@ -1,9 +1,9 @@
 // The part of `why` that notices a group's move to another coordinator. Failed waits of the embedded API use it too.
 
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.js";
-import type { Admin } from "../admin.js";
-import type { Evidence, Finding, WhyQuestion } from "./why-report.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.ts";
+import type { Admin } from "../admin.ts";
+import type { Evidence, Finding, WhyQuestion } from "./why-report.ts";
 
 /** What the loss of a coordinator means for its clients. */
 export const COORDINATOR_ADVICE =

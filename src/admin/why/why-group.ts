@@ -1,17 +1,17 @@
 // The part of `why` that examines the consumer group.
 
-import { counted } from "../../core/base/text.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { fetchMembers, type GroupDescription, type GroupMember } from "../groups/group-description.js";
-import { callCoordinator, committedOffsets } from "../groups/groups.js";
-import { isRebalancing, missingTopics } from "../lookups.js";
-import type { Cause } from "./why-causes.js";
-import type { LogInquiry } from "./why-log.js";
-import type { Evidence, Finding, WhyQuestion } from "./why-report.js";
-import { explainShareGroup } from "./why-share.js";
+import { counted } from "../../core/base/text.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { fetchMembers, type GroupDescription, type GroupMember } from "../groups/group-description.ts";
+import { callCoordinator, committedOffsets } from "../groups/groups.ts";
+import { isRebalancing, missingTopics } from "../lookups.ts";
+import type { Cause } from "./why-causes.ts";
+import type { LogInquiry } from "./why-log.ts";
+import type { Evidence, Finding, WhyQuestion } from "./why-report.ts";
+import { explainShareGroup } from "./why-share.ts";
 
 const POLL_MS = 200;
 const SAME_TOPICS = "Subscribe all members to the same topics, or give each application its own group id.";

@@ -1,5 +1,5 @@
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import type { Cause } from "./why-causes.js";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import type { Cause } from "./why-causes.ts";
 
 export interface WhyQuestion extends TopicPartition {
   readonly offset: number;

@@ -1,18 +1,18 @@
 // The part of `why` that examines a share group.
 
-import { counted } from "../../core/base/text.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { DeliveryState, isUndeliverable, type StateBatch } from "../../core/shares/state-batches.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Admin } from "../admin.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { describeGroupWithoutLags } from "../groups/group-description.js";
-import { ShareStateLog } from "../groups/share-state-log.js";
-import { LATEST, offsetsAt } from "../records/partition-offsets.js";
-import { requireTopic } from "../records/record-reader.js";
-import type { Cause } from "./why-causes.js";
-import type { Evidence, Finding, WhyQuestion } from "./why-report.js";
+import { counted } from "../../core/base/text.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { DeliveryState, isUndeliverable, type StateBatch } from "../../core/shares/state-batches.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Admin } from "../admin.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { describeGroupWithoutLags } from "../groups/group-description.ts";
+import { ShareStateLog } from "../groups/share-state-log.ts";
+import { LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { requireTopic } from "../records/record-reader.ts";
+import type { Cause } from "./why-causes.ts";
+import type { Evidence, Finding, WhyQuestion } from "./why-report.ts";
 
 /** Returns what a share group has done with a record that is in the log. */
 export async function explainShareGroup(

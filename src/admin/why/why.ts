@@ -1,12 +1,12 @@
-import type { Admin } from "../admin.js";
-import { failureIncidents, fetchApplicationReports } from "../applications/failed-requests.js";
-import { groupIncident } from "../applications/group-incidents.js";
-import type { RecordPorts } from "../client/client-runtime.js";
-import { CAUSES, type Cause, possibleReasonsText } from "./why-causes.js";
-import { withCoordinatorMove } from "./why-coordinator.js";
-import { GroupInquiry } from "./why-group.js";
-import { LeaderFailure, LogInquiry } from "./why-log.js";
-import { Evidence, type Explanation, type Finding, type WhyQuestion } from "./why-report.js";
+import type { Admin } from "../admin.ts";
+import { failureIncidents, fetchApplicationReports } from "../applications/failed-requests.ts";
+import { groupIncident } from "../applications/group-incidents.ts";
+import type { RecordPorts } from "../client/client-runtime.ts";
+import { CAUSES, type Cause, possibleReasonsText } from "./why-causes.ts";
+import { withCoordinatorMove } from "./why-coordinator.ts";
+import { GroupInquiry } from "./why-group.ts";
+import { LeaderFailure, LogInquiry } from "./why-log.ts";
+import { Evidence, type Explanation, type Finding, type WhyQuestion } from "./why-report.ts";
 
 /**
  * How long to watch a group that may be reading the partition, in ms. Kafka's Java consumer commits

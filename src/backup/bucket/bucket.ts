@@ -1,5 +1,5 @@
-import type { Digest } from "../../core/ports/index.js";
-import type { RemoteStore, StoreCompletion } from "../../core/ports/remote-store.js";
+import type { Digest } from "../../core/ports/index.ts";
+import type { RemoteStore, StoreCompletion } from "../../core/ports/remote-store.ts";
 import {
   applyDelta,
   type BrokerReport,
@@ -11,8 +11,8 @@ import {
   OWNERS,
   type SavedState,
   versionsIn,
-} from "../../core/tiers/saved/format.js";
-import { Failure } from "../../runtime/failure.js";
+} from "../../core/tiers/saved/format.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /** Number of requests at a time, at each of two levels: partitions, and their segments. */
 export const PARALLEL = 6;

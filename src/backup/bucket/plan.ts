@@ -1,7 +1,7 @@
-import { sha256Of } from "../../admin/backup/manifest.js";
-import type { Digest } from "../../core/ports/index.js";
-import { decodeState, encodeState, type SavedState } from "../../core/tiers/saved/format.js";
-import type { MissingRange } from "./remote-log.js";
+import { sha256Of } from "../../admin/backup/manifest.ts";
+import type { Digest } from "../../core/ports/index.ts";
+import { decodeState, encodeState, type SavedState } from "../../core/tiers/saved/format.ts";
+import type { MissingRange } from "./remote-log.ts";
 
 /** Name of the plan in its cluster's folder. */
 export const PLAN = "recovery";

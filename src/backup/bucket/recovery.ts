@@ -1,20 +1,20 @@
-import { checkedBatches } from "../../admin/backup/batches.js";
-import { keyOf, type SavedLog } from "../../admin/backup/manifest.js";
-import type { RecordPorts } from "../../admin/client/client-runtime.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
-import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { RemotePartition } from "../../core/ports/remote-store.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { batchesOf, logFolder, type SavedState } from "../../core/tiers/saved/format.js";
-import { SAVED_TOPICS } from "../../core/tiers/saved/internal-log.js";
-import { SharePositions } from "../../core/tiers/saved/share-positions.js";
-import { eventsOf, metadataPartitionOf } from "../../core/tiers/segment-events.js";
-import { requireRestorable } from "../restored-records.js";
-import { type LogTarget, type RemotePart, SavedCluster } from "../saved-cluster.js";
-import { type Plan, plannedState } from "./plan.js";
-import { imageIn, partitionsOf } from "./planner.js";
-import { segmentsIn } from "./remote-log.js";
+import { checkedBatches } from "../../admin/backup/batches.ts";
+import { keyOf, type SavedLog } from "../../admin/backup/manifest.ts";
+import type { RecordPorts } from "../../admin/client/client-runtime.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.ts";
+import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import type { RemotePartition } from "../../core/ports/remote-store.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { batchesOf, logFolder, type SavedState } from "../../core/tiers/saved/format.ts";
+import { SAVED_TOPICS } from "../../core/tiers/saved/internal-log.ts";
+import { SharePositions } from "../../core/tiers/saved/share-positions.ts";
+import { eventsOf, metadataPartitionOf } from "../../core/tiers/segment-events.ts";
+import { requireRestorable } from "../restored-records.ts";
+import { type LogTarget, type RemotePart, SavedCluster } from "../saved-cluster.ts";
+import { type Plan, plannedState } from "./plan.ts";
+import { imageIn, partitionsOf } from "./planner.ts";
+import { segmentsIn } from "./remote-log.ts";
 
 /** A cluster that is written from a plan. The records of its tiered topics stay in the store. */
 export class Recovery extends SavedCluster {

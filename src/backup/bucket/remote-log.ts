@@ -1,15 +1,15 @@
-import { checkedBatches } from "../../admin/backup/batches.js";
-import type { RecordPorts } from "../../admin/client/client-runtime.js";
-import { concatBytes } from "../../core/base/bytes.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { REMOTE_INDEXES, type RemoteIndex, type RemotePartition } from "../../core/ports/remote-store.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { decodeProducerSnapshot } from "../../core/storage/producers/producer-snapshot.js";
-import { type RemoteSegment, RemoteSegments } from "../../core/tiers/remote-segments.js";
-import { batchesOf, type SavedState } from "../../core/tiers/saved/format.js";
-import { decodeSegmentEvent, eventsOf, SegmentState } from "../../core/tiers/segment-events.js";
-import { inParallel } from "../parallel.js";
-import { type Bucket, DamageFailure, PARALLEL } from "./bucket.js";
+import { checkedBatches } from "../../admin/backup/batches.ts";
+import type { RecordPorts } from "../../admin/client/client-runtime.ts";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { REMOTE_INDEXES, type RemoteIndex, type RemotePartition } from "../../core/ports/remote-store.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { decodeProducerSnapshot } from "../../core/storage/producers/producer-snapshot.ts";
+import { type RemoteSegment, RemoteSegments } from "../../core/tiers/remote-segments.ts";
+import { batchesOf, type SavedState } from "../../core/tiers/saved/format.ts";
+import { decodeSegmentEvent, eventsOf, SegmentState } from "../../core/tiers/segment-events.ts";
+import { inParallel } from "../parallel.ts";
+import { type Bucket, DamageFailure, PARALLEL } from "./bucket.ts";
 
 /** The offsets `[from, to)` that a recovered log lacks. Those that are `unreadable` remain part of the log. */
 export interface MissingRange {

@@ -1,7 +1,7 @@
-import { recordPorts } from "../../admin/client/record-ports.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { RemoteStore } from "../../core/ports/remote-store.js";
-import type { StoredMetadata } from "../../core/server/recovery/stored-topics.js";
+import { recordPorts } from "../../admin/client/record-ports.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { RemoteStore } from "../../core/ports/remote-store.ts";
+import type { StoredMetadata } from "../../core/server/recovery/stored-topics.ts";
 import {
   clusterFolder,
   decodeClaim,
@@ -10,10 +10,10 @@ import {
   parseLogFolder,
   parseVersion,
   versionsIn,
-} from "../../core/tiers/saved/format.js";
-import { Failure } from "../../runtime/failure.js";
-import { Bucket } from "./bucket.js";
-import { imageIn } from "./planner.js";
+} from "../../core/tiers/saved/format.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { Bucket } from "./bucket.ts";
+import { imageIn } from "./planner.ts";
 
 /** Reads the metadata that a cluster has saved in a store. Throws a `Failure` if the store cannot be read. */
 export async function readStoredMetadata(store: RemoteStore, clusterId: string): Promise<StoredMetadata> {

@@ -1,13 +1,13 @@
-import { recordPorts } from "../../admin/client/record-ports.js";
-import { newUuid } from "../../cluster/engines/meta-properties.js";
-import type { RemoteStore } from "../../core/ports/remote-store.js";
-import { type BrokerReport, clusterFolder, encodeClaim, nextClaim } from "../../core/tiers/saved/format.js";
-import { Failure } from "../../runtime/failure.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import { Bucket, type Owner } from "./bucket.js";
-import { encodePlan, PLAN, type Plan, parsePlan } from "./plan.js";
-import { Planner } from "./planner.js";
-import { Recovery } from "./recovery.js";
+import { recordPorts } from "../../admin/client/record-ports.ts";
+import { newUuid } from "../../cluster/engines/meta-properties.ts";
+import type { RemoteStore } from "../../core/ports/remote-store.ts";
+import { type BrokerReport, clusterFolder, encodeClaim, nextClaim } from "../../core/tiers/saved/format.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import { Bucket, type Owner } from "./bucket.ts";
+import { encodePlan, PLAN, type Plan, parsePlan } from "./plan.ts";
+import { Planner } from "./planner.ts";
+import { Recovery } from "./recovery.ts";
 
 type Reports = ReadonlyMap<number, BrokerReport | null>;
 

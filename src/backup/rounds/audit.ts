@@ -1,12 +1,12 @@
-import { counted } from "../../core/base/text.js";
-import { Failure } from "../../runtime/failure.js";
-import { type Damage, stampOf } from "../repository.js";
-import type { Service } from "../service.js";
-import { STAMP } from "../store.js";
-import { distinct, type KnownRounds, lastPresentMoment, NOT_NEEDED, Presence } from "./presence.js";
-import { type Chain, chainName, momentText, type Round, roundNumberOf, seal } from "./round.js";
-import type { RoundStore } from "./round-store.js";
-import { Timeline } from "./timeline.js";
+import { counted } from "../../core/base/text.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { type Damage, stampOf } from "../repository.ts";
+import type { Service } from "../service.ts";
+import { STAMP } from "../store.ts";
+import { distinct, type KnownRounds, lastPresentMoment, NOT_NEEDED, Presence } from "./presence.ts";
+import { type Chain, chainName, momentText, type Round, roundNumberOf, seal } from "./round.ts";
+import type { RoundStore } from "./round-store.ts";
+import { Timeline } from "./timeline.ts";
 
 /** Limits of the time between two checks, in ms. */
 const PAUSE_MS = { min: 60_000, max: 120_000 } as const;

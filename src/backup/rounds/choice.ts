@@ -1,10 +1,10 @@
-import { flawOf, type Manifest } from "../../admin/backup/manifest.js";
-import { Failure } from "../../runtime/failure.js";
-import { Backup } from "../backup.js";
-import { requireRestorable } from "../restored-records.js";
-import { foundationOf, Moment } from "./moment.js";
-import { momentText, type Round, type Stored } from "./round.js";
-import type { Timeline } from "./timeline.js";
+import { flawOf, type Manifest } from "../../admin/backup/manifest.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { Backup } from "../backup.ts";
+import { requireRestorable } from "../restored-records.ts";
+import { foundationOf, Moment } from "./moment.ts";
+import { momentText, type Round, type Stored } from "./round.ts";
+import type { Timeline } from "./timeline.ts";
 
 export interface Choice {
   readonly id?: number;

@@ -1,6 +1,6 @@
-import { deletionText, type Kept, type RotationScope } from "../rotation.js";
-import { type Chain, ROUNDS_PER_FOLDER, roundFolder, roundNumberOf, type Span } from "./round.js";
-import { isOutage, type Timeline } from "./timeline.js";
+import { deletionText, type Kept, type RotationScope } from "../rotation.ts";
+import { type Chain, ROUNDS_PER_FOLDER, roundFolder, roundNumberOf, type Span } from "./round.ts";
+import { isOutage, type Timeline } from "./timeline.ts";
 
 /** The limit of `--keep-for`, and the time at which it applies. */
 export interface Expiry {

@@ -1,11 +1,11 @@
-import type { Cut } from "../../admin/backup/cut.js";
-import { keyOf, type Manifest } from "../../admin/backup/manifest.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { isCompacted, isPurgedRoutinely } from "../early-deletions.js";
-import { hasRunSince, MAX_TIME_MS } from "../history.js";
-import type { Hold, RoundLog } from "./round.js";
-import type { RoundReading } from "./round-reader.js";
+import type { Cut } from "../../admin/backup/cut.ts";
+import { keyOf, type Manifest } from "../../admin/backup/manifest.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { isCompacted, isPurgedRoutinely } from "../early-deletions.ts";
+import { hasRunSince, MAX_TIME_MS } from "../history.ts";
+import type { Hold, RoundLog } from "./round.ts";
+import type { RoundReading } from "./round-reader.ts";
 
 interface Before {
   readonly base: Manifest;

@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
-import { compareLastBatch, hasDeleteHorizon } from "../../admin/backup/batches.js";
-import { type CutLog, isSameLeader, leadershipOf } from "../../admin/backup/cut.js";
-import { type Instant, isRereading, mayLackTombstones, type Origin } from "../../admin/backup/log-copy.js";
-import { type Chunk, type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.js";
-import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.js";
-import type { Parts, Placement } from "./parts.js";
-import type { RoundLog } from "./round.js";
+import { compareLastBatch, hasDeleteHorizon } from "../../admin/backup/batches.ts";
+import { type CutLog, isSameLeader, leadershipOf } from "../../admin/backup/cut.ts";
+import { type Instant, isRereading, mayLackTombstones, type Origin } from "../../admin/backup/log-copy.ts";
+import { type Chunk, type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.ts";
+import { baseOffset, crc, lastOffset, partitionLeaderEpoch, recordCount } from "../../core/protocol/records/batch.ts";
+import type { Parts, Placement } from "./parts.ts";
+import type { RoundLog } from "./round.ts";
 
 export function newCopyId(): string {
   return randomBytes(8).toString("base64url");

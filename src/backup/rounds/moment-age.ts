@@ -1,4 +1,4 @@
-import type { Time } from "../service.js";
+import type { Time } from "../service.ts";
 
 /** The age of the last moment that a reader has seen. It grows from then on, whichever clock is wrong. */
 export class MomentAge {

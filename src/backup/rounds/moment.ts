@@ -1,12 +1,12 @@
-import type { SavedLog } from "../../admin/backup/manifest.js";
-import { keyOf, type Manifest, sha256Of } from "../../admin/backup/manifest.js";
-import type { RecordPorts } from "../../admin/client/client-runtime.js";
-import { recordPorts } from "../../admin/client/record-ports.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { Backup, type LogFeed } from "../backup.js";
-import { Damage, decodeImage, manifestName } from "../repository.js";
-import { partName, type Round, type RoundLog, roundName, type Stored } from "./round.js";
-import type { RoundStore } from "./round-store.js";
+import type { SavedLog } from "../../admin/backup/manifest.ts";
+import { keyOf, type Manifest, sha256Of } from "../../admin/backup/manifest.ts";
+import type { RecordPorts } from "../../admin/client/client-runtime.ts";
+import { recordPorts } from "../../admin/client/record-ports.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { Backup, type LogFeed } from "../backup.ts";
+import { Damage, decodeImage, manifestName } from "../repository.ts";
+import { partName, type Round, type RoundLog, roundName, type Stored } from "./round.ts";
+import type { RoundStore } from "./round-store.ts";
 
 /** What a round refers to. */
 export interface Foundation {

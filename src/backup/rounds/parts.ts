@@ -1,4 +1,4 @@
-import { type StoredObject, sha256Of } from "../../admin/backup/manifest.js";
+import { type StoredObject, sha256Of } from "../../admin/backup/manifest.ts";
 
 export const PART_BYTES = 8 * 1024 * 1024;
 const MAX_UPLOADS = 2;

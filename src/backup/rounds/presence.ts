@@ -1,7 +1,7 @@
-import { type Manifest, objectsOf, type StoredObject } from "../../admin/backup/manifest.js";
-import { inParallel } from "../parallel.js";
-import { Damage, manifestName, objectName } from "../repository.js";
-import { OBJECTS } from "../store.js";
+import { type Manifest, objectsOf, type StoredObject } from "../../admin/backup/manifest.ts";
+import { inParallel } from "../parallel.ts";
+import { Damage, manifestName, objectName } from "../repository.ts";
+import { OBJECTS } from "../store.ts";
 import {
   type Chain,
   partName,
@@ -13,8 +13,8 @@ import {
   roundNumberOf,
   type Span,
   type Stored,
-} from "./round.js";
-import type { RoundStore } from "./round-store.js";
+} from "./round.ts";
+import type { RoundStore } from "./round-store.ts";
 
 /** Number of missing objects after which the search in a base, or in its rounds, ends. Each costs a request. */
 const MAX_FOUND = 20;

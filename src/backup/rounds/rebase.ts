@@ -1,10 +1,10 @@
-import { compareLastBatch } from "../../admin/backup/batches.js";
-import { type Cut, type CutLog, isSameLeader, leadershipOf } from "../../admin/backup/cut.js";
-import { type LogReader, OutdatedCut } from "../../admin/backup/log-reader.js";
-import { type Chunk, keyOf, type Manifest } from "../../admin/backup/manifest.js";
-import { Failure } from "../../runtime/failure.js";
-import { newCopyId, newEntry } from "./log-tail.js";
-import type { RoundLog } from "./round.js";
+import { compareLastBatch } from "../../admin/backup/batches.ts";
+import { type Cut, type CutLog, isSameLeader, leadershipOf } from "../../admin/backup/cut.ts";
+import { type LogReader, OutdatedCut } from "../../admin/backup/log-reader.ts";
+import { type Chunk, keyOf, type Manifest } from "../../admin/backup/manifest.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { newCopyId, newEntry } from "./log-tail.ts";
+import type { RoundLog } from "./round.ts";
 
 /** A backup that was made while the rounds continued. */
 export interface NewBase {

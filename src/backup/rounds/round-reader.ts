@@ -1,13 +1,13 @@
-import type { Admin } from "../../admin/admin.js";
-import type { Cut, CutLog } from "../../admin/backup/cut.js";
-import { instantOf } from "../../admin/backup/log-copy.js";
-import { type LogReader, OutdatedCut } from "../../admin/backup/log-reader.js";
-import { keyOf, type LogName } from "../../admin/backup/manifest.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import { inParallel } from "../parallel.js";
-import type { LogTail } from "./log-tail.js";
-import type { Parts } from "./parts.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { Cut, CutLog } from "../../admin/backup/cut.ts";
+import { instantOf } from "../../admin/backup/log-copy.ts";
+import { type LogReader, OutdatedCut } from "../../admin/backup/log-reader.ts";
+import { keyOf, type LogName } from "../../admin/backup/manifest.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { inParallel } from "../parallel.ts";
+import type { LogTail } from "./log-tail.ts";
+import type { Parts } from "./parts.ts";
 
 const MAX_PASSES = 8;
 const PASS_PAUSE_MS = 100;

@@ -1,4 +1,4 @@
-import { Damage, type Repository } from "../repository.js";
+import { Damage, type Repository } from "../repository.ts";
 import {
   END,
   END_MARK,
@@ -10,7 +10,7 @@ import {
   roundName,
   roundNumberOf,
   type Stored,
-} from "./round.js";
+} from "./round.ts";
 
 const PROBE = "conditional-writes";
 

@@ -1,21 +1,21 @@
-import type { Admin } from "../../admin/admin.js";
-import type { Cut, CutSource } from "../../admin/backup/cut.js";
-import { LogReader } from "../../admin/backup/log-reader.js";
-import { keyOf, type LogName, type Manifest, sha256Of } from "../../admin/backup/manifest.js";
-import { newUuid } from "../../cluster/engines/meta-properties.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { hasClusterHold } from "../../core/metadata/retention-hold.js";
-import { loadDigest } from "../../runtime/codecs/digest.js";
-import { Failure } from "../../runtime/failure.js";
-import { isSameCluster } from "../history.js";
-import { Damage } from "../repository.js";
-import { requireRestorable } from "../restored-records.js";
-import { holdAfter } from "./holds.js";
-import { LogTail, newEntry } from "./log-tail.js";
-import { foundationOf } from "./moment.js";
-import { Parts } from "./parts.js";
-import type { KnownRounds } from "./presence.js";
-import { type NewBase, rebase } from "./rebase.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { Cut, CutSource } from "../../admin/backup/cut.ts";
+import { LogReader } from "../../admin/backup/log-reader.ts";
+import { keyOf, type LogName, type Manifest, sha256Of } from "../../admin/backup/manifest.ts";
+import { newUuid } from "../../cluster/engines/meta-properties.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { hasClusterHold } from "../../core/metadata/retention-hold.ts";
+import { loadDigest } from "../../runtime/codecs/digest.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { isSameCluster } from "../history.ts";
+import { Damage } from "../repository.ts";
+import { requireRestorable } from "../restored-records.ts";
+import { holdAfter } from "./holds.ts";
+import { LogTail, newEntry } from "./log-tail.ts";
+import { foundationOf } from "./moment.ts";
+import { Parts } from "./parts.ts";
+import type { KnownRounds } from "./presence.ts";
+import { type NewBase, rebase } from "./rebase.ts";
 import {
   type Chain,
   chainName,
@@ -28,10 +28,10 @@ import {
   type Round,
   type RoundLog,
   seal,
-} from "./round.js";
-import { RoundReader } from "./round-reader.js";
-import type { RoundStore } from "./round-store.js";
-import { type Timeline, withSpan } from "./timeline.js";
+} from "./round.ts";
+import { RoundReader } from "./round-reader.ts";
+import type { RoundStore } from "./round-store.ts";
+import { type Timeline, withSpan } from "./timeline.ts";
 
 /** Time between the rounds of an idle cluster, in ms. */
 const IDLE_MS = 60_000;

@@ -7,8 +7,8 @@ import {
   type LogName,
   type StoredObject,
   sha256Of,
-} from "../../admin/backup/manifest.js";
-import { isUuid, type Uuid } from "../../core/base/uuid.js";
+} from "../../admin/backup/manifest.ts";
+import { isUuid, type Uuid } from "../../core/base/uuid.ts";
 
 export const CHAINS = "chains";
 /** The folder of the end mark in a store without conditional writes, where no round can replace it. */

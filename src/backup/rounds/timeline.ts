@@ -1,8 +1,8 @@
-import { objectsOf } from "../../admin/backup/manifest.js";
-import { Failure } from "../../runtime/failure.js";
-import { inParallel } from "../parallel.js";
-import { Damage, manifestName, objectName, type Repository } from "../repository.js";
-import { lastPresentMoment } from "./presence.js";
+import { objectsOf } from "../../admin/backup/manifest.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { inParallel } from "../parallel.ts";
+import { Damage, manifestName, objectName, type Repository } from "../repository.ts";
+import { lastPresentMoment } from "./presence.ts";
 import {
   CHAINS,
   type Chain,
@@ -15,8 +15,8 @@ import {
   type Span,
   type Stored,
   unseal,
-} from "./round.js";
-import { type Head, RoundStore } from "./round-store.js";
+} from "./round.ts";
+import { type Head, RoundStore } from "./round-store.ts";
 
 const MAX_SKIPPED_ROUNDS = 5;
 

@@ -1,11 +1,11 @@
-import { objectsOf } from "../../admin/backup/manifest.js";
-import type { Failure } from "../../runtime/failure.js";
-import { inParallel } from "../parallel.js";
-import { Damage, manifestName, objectName } from "../repository.js";
-import { distinct, NOT_NEEDED } from "./presence.js";
-import { type Chain, partName, roundName } from "./round.js";
-import type { RoundStore } from "./round-store.js";
-import type { Timeline } from "./timeline.js";
+import { objectsOf } from "../../admin/backup/manifest.ts";
+import type { Failure } from "../../runtime/failure.ts";
+import { inParallel } from "../parallel.ts";
+import { Damage, manifestName, objectName } from "../repository.ts";
+import { distinct, NOT_NEEDED } from "./presence.ts";
+import { type Chain, partName, roundName } from "./round.ts";
+import type { RoundStore } from "./round-store.ts";
+import type { Timeline } from "./timeline.ts";
 
 /** Reads each object that any moment needs. Returns all problems; the first of each chain names the last good moment. */
 export async function verifyTimeline(timeline: Timeline, onProgress: (bytes: number) => void): Promise<string[]> {

@@ -1,6 +1,6 @@
 // The disk port with promises. A restore writes through that port, so that tests can cut its power. All throw DiskError.
-import type { Disk, DiskCompletion, DiskFile } from "../../core/ports/index.js";
-import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
+import type { Disk, DiskCompletion, DiskFile } from "../../core/ports/index.ts";
+import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.ts";
 
 export function completed(start: (completion: DiskCompletion) => void): Promise<void> {
   return new Promise((resolve, reject) =>

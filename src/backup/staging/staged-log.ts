@@ -1,10 +1,10 @@
-import { checkedBatches } from "../../admin/backup/batches.js";
-import { type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import type { Disk } from "../../core/ports/index.js";
-import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from "../../core/protocol/records/batch.js";
-import { encodePartitionMetadata } from "../../core/storage/directories/meta-properties.js";
-import { encodeEpochs } from "../../core/storage/files/checkpoint-file.js";
+import { checkedBatches } from "../../admin/backup/batches.ts";
+import { type LogName, type SavedLog, sha256Of } from "../../admin/backup/manifest.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import type { Disk } from "../../core/ports/index.ts";
+import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from "../../core/protocol/records/batch.ts";
+import { encodePartitionMetadata } from "../../core/storage/directories/meta-properties.ts";
+import { encodeEpochs } from "../../core/storage/files/checkpoint-file.ts";
 import {
   INDEX_SUFFIX,
   LEADER_EPOCH_CHECKPOINT,
@@ -14,15 +14,15 @@ import {
   SNAPSHOT_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
-} from "../../core/storage/files/file-names.js";
-import type { EpochEntry } from "../../core/storage/leader-epochs.js";
-import { loadLogNow } from "../../core/storage/loading/log-loader.js";
-import { DEFAULT_LOG_CONFIG } from "../../core/storage/log-config.js";
-import type { LogContext } from "../../core/storage/log-context.js";
-import { MAX_RELATIVE_OFFSET } from "../../core/storage/segment.js";
-import { StorageError } from "../../core/storage/storage-error.js";
-import { type OpenTransactions, type RemotePart, trackTransaction } from "../saved-cluster.js";
-import { withFile } from "./disk-steps.js";
+} from "../../core/storage/files/file-names.ts";
+import type { EpochEntry } from "../../core/storage/leader-epochs.ts";
+import { loadLogNow } from "../../core/storage/loading/log-loader.ts";
+import { DEFAULT_LOG_CONFIG } from "../../core/storage/log-config.ts";
+import type { LogContext } from "../../core/storage/log-context.ts";
+import { MAX_RELATIVE_OFFSET } from "../../core/storage/segment.ts";
+import { StorageError } from "../../core/storage/storage-error.ts";
+import { type OpenTransactions, type RemotePart, trackTransaction } from "../saved-cluster.ts";
+import { withFile } from "./disk-steps.ts";
 
 const INDEX_SUFFIXES = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
 const READ_BYTES = 1024 * 1024;

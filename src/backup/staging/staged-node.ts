@@ -1,29 +1,29 @@
-import { keyOf, type SavedLog, sizeOf } from "../../admin/backup/manifest.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { ConfigResource } from "../../core/metadata/image.js";
-import type { Disk, Ports } from "../../core/ports/index.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { encodeSourceProtection, isProtected, sourceProtectionPath } from "../../core/security/source-protection.js";
-import { INDEX_CACHE } from "../../core/server/broker/tiered-topics.js";
-import { formatNode, type InitialVoters } from "../../core/server/format.js";
+import { keyOf, type SavedLog, sizeOf } from "../../admin/backup/manifest.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { ConfigResource } from "../../core/metadata/image.ts";
+import type { Disk, Ports } from "../../core/ports/index.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
+import { encodeSourceProtection, isProtected, sourceProtectionPath } from "../../core/security/source-protection.ts";
+import { INDEX_CACHE } from "../../core/server/broker/tiered-topics.ts";
+import { formatNode, type InitialVoters } from "../../core/server/format.ts";
 import {
   CLEANED_OFFSETS,
   HIGH_WATERMARKS,
   LogDirectory,
   RECOVERY_POINTS,
   START_OFFSETS,
-} from "../../core/storage/directories/log-directory.js";
-import { STAGING } from "../../core/storage/directories/unfinished-restore.js";
-import { formatCheckpoint } from "../../core/storage/files/checkpoint-file.js";
-import { DEFAULT_STORAGE_CONFIG } from "../../core/storage/log-config.js";
-import { LogContext } from "../../core/storage/log-context.js";
-import { RELEASE } from "../../runtime/release.js";
-import { inParallel } from "../parallel.js";
-import { RESTORED_BROKER_EPOCH } from "../restored-records.js";
-import type { SavedCluster } from "../saved-cluster.js";
-import { completed, moveEntries, moveEntry, type Restrict, removeTree, syncFile } from "./disk-steps.js";
-import { type LogState, StagedLog } from "./staged-log.js";
+} from "../../core/storage/directories/log-directory.ts";
+import { STAGING } from "../../core/storage/directories/unfinished-restore.ts";
+import { formatCheckpoint } from "../../core/storage/files/checkpoint-file.ts";
+import { DEFAULT_STORAGE_CONFIG } from "../../core/storage/log-config.ts";
+import { LogContext } from "../../core/storage/log-context.ts";
+import { RELEASE } from "../../runtime/release.ts";
+import { inParallel } from "../parallel.ts";
+import { RESTORED_BROKER_EPOCH } from "../restored-records.ts";
+import type { SavedCluster } from "../saved-cluster.ts";
+import { completed, moveEntries, moveEntry, type Restrict, removeTree, syncFile } from "./disk-steps.ts";
+import { type LogState, StagedLog } from "./staged-log.ts";
 
 /** Retention deletes whole segments, so they are kept smaller than the default. */
 const MAX_SEGMENT_BYTES = 128 * 1024 * 1024;

@@ -1,8 +1,8 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { ALLOW_WEAKER_ACCESS } from "../../core/security/recorded-protection.js";
-import { type NewCluster, nodesText } from "../new-cluster.js";
-import type { Service } from "../service.js";
-import { clusterOf, type Site } from "./standby.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { ALLOW_WEAKER_ACCESS } from "../../core/security/recorded-protection.ts";
+import { type NewCluster, nodesText } from "../new-cluster.ts";
+import type { Service } from "../service.ts";
+import { clusterOf, type Site } from "./standby.ts";
 
 /** Tells the operator of a standby which cluster a promotion would give, while the main site still runs. */
 export class ClusterWatch {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import type { Repository } from "../repository.js";
-import { RoundStore } from "../rounds/round-store.js";
-import type { BackupStore } from "../store.js";
-import { Ending } from "./ending.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import type { Repository } from "../repository.ts";
+import { RoundStore } from "../rounds/round-store.ts";
+import type { BackupStore } from "../store.ts";
+import { Ending } from "./ending.ts";
 
 /** Lets nodes agree, while their requests take effect in a random order. Some nodes die, and one comes late. */
 async function decisions(seed: number, proposals: readonly number[]): Promise<number[]> {

@@ -1,10 +1,10 @@
-import { derivedUuid } from "../../admin/backup/manifest.js";
-import { Failure } from "../../runtime/failure.js";
-import { Damage } from "../repository.js";
-import { withReserve } from "../room.js";
-import { END, END_MARK, type EndMark, type Round, seal } from "../rounds/round.js";
-import type { RoundStore } from "../rounds/round-store.js";
-import { PlaceFull } from "../store.js";
+import { derivedUuid } from "../../admin/backup/manifest.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { Damage } from "../repository.ts";
+import { withReserve } from "../room.ts";
+import { END, END_MARK, type EndMark, type Round, seal } from "../rounds/round.ts";
+import type { RoundStore } from "../rounds/round-store.ts";
+import { PlaceFull } from "../store.ts";
 
 /** `isUnstored` is present if the place was too full for the mark, so that the backup has not ended. */
 export type Promotion = EndMark & { readonly isUnstored?: true };

@@ -1,13 +1,13 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { Damage } from "../repository.js";
-import { momentText, type Round, type Stored } from "../rounds/round.js";
-import type { Head } from "../rounds/round-store.js";
-import { Timeline } from "../rounds/timeline.js";
-import type { Service } from "../service.js";
-import { stagingOf } from "../staging/staged-node.js";
-import { ClusterWatch } from "./cluster-watch.js";
-import { PromotedNodes } from "./promoted-nodes.js";
-import { type Site, Standby, savedStateOf } from "./standby.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { Damage } from "../repository.ts";
+import { momentText, type Round, type Stored } from "../rounds/round.ts";
+import type { Head } from "../rounds/round-store.ts";
+import { Timeline } from "../rounds/timeline.ts";
+import type { Service } from "../service.ts";
+import { stagingOf } from "../staging/staged-node.ts";
+import { ClusterWatch } from "./cluster-watch.ts";
+import { PromotedNodes } from "./promoted-nodes.ts";
+import { type Site, Standby, savedStateOf } from "./standby.ts";
 
 const POLL_MS = 1000;
 /** Time between two listings, which show the rounds beyond a missing one, in ms. */

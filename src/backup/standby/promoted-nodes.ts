@@ -1,7 +1,7 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { type NewCluster, nodesText } from "../new-cluster.js";
-import { type EndMark, seal, unseal } from "../rounds/round.js";
-import type { BackupStore } from "../store.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { type NewCluster, nodesText } from "../new-cluster.ts";
+import { type EndMark, seal, unseal } from "../rounds/round.ts";
+import type { BackupStore } from "../store.ts";
 
 const FOLDER = "promoted";
 

@@ -1,12 +1,12 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { ALLOW_WEAKER_ACCESS } from "../../core/security/recorded-protection.js";
-import type { InitialVoters } from "../../core/server/format.js";
-import { Failure } from "../../runtime/failure.js";
-import type { NewCluster } from "../new-cluster.js";
-import type { Service } from "../service.js";
-import type { PromotedNodes } from "./promoted-nodes.js";
-import { clusterOf, type Site } from "./standby.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
+import { ALLOW_WEAKER_ACCESS } from "../../core/security/recorded-protection.ts";
+import type { InitialVoters } from "../../core/server/format.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { NewCluster } from "../new-cluster.ts";
+import type { Service } from "../service.ts";
+import type { PromotedNodes } from "./promoted-nodes.ts";
+import { clusterOf, type Site } from "./standby.ts";
 
 /** Judges the cluster that a node's promotion would give, and says each finding once. */
 export class Review {

@@ -1,11 +1,11 @@
 import { createServer, type Server, type Socket } from "node:net";
-import { freePorts } from "../../cluster/port-blocks.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { connectTo, listen, listeningHost, reservePort } from "../local-sockets.js";
-import type { HeldWrite } from "../outputs/output.js";
-import type { Dependency } from "../plan/addresses.js";
-import { Link } from "./link.js";
-import { asksForEncryption, idsCarried, resemblesCommit, resemblesWrite } from "./writes.js";
+import { freePorts } from "../../cluster/port-blocks.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { connectTo, listen, listeningHost, reservePort } from "../local-sockets.ts";
+import type { HeldWrite } from "../outputs/output.ts";
+import type { Dependency } from "../plan/addresses.ts";
+import { Link } from "./link.ts";
+import { asksForEncryption, idsCarried, resemblesCommit, resemblesWrite } from "./writes.ts";
 
 /** A request that may be a part of handling a record. */
 interface Step {

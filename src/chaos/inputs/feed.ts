@@ -1,5 +1,5 @@
-import type { Input } from "../ledger.js";
-import type { NewInput } from "./record-maker.js";
+import type { Input } from "../ledger.ts";
+import type { NewInput } from "./record-maker.ts";
 
 export type Position = Pick<Input, "topic" | "key" | "partition" | "offset">;
 

@@ -1,11 +1,11 @@
 import { type ClientRequest, request } from "node:http";
-import { freePorts } from "../../cluster/port-blocks.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { listeningHost, reservePort } from "../local-sockets.js";
-import type { Endpoint, LocalAddress } from "../plan/addresses.js";
-import { type Feed, NO_POSITION, type Position } from "./feed.js";
-import type { NewInput } from "./record-maker.js";
-import { render } from "./templates.js";
+import { freePorts } from "../../cluster/port-blocks.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { listeningHost, reservePort } from "../local-sockets.ts";
+import type { Endpoint, LocalAddress } from "../plan/addresses.ts";
+import { type Feed, NO_POSITION, type Position } from "./feed.ts";
+import type { NewInput } from "./record-maker.ts";
+import { render } from "./templates.ts";
 
 const MAX_QUOTED_LENGTH = 200;
 

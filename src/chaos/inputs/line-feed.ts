@@ -1,7 +1,7 @@
-import type { Input } from "../ledger.js";
-import { type Feed, NO_POSITION, type Position } from "./feed.js";
-import type { NewInput } from "./record-maker.js";
-import { idsIn } from "./templates.js";
+import type { Input } from "../ledger.ts";
+import { type Feed, NO_POSITION, type Position } from "./feed.ts";
+import type { NewInput } from "./record-maker.ts";
+import { idsIn } from "./templates.ts";
 
 /** Writes records to standard input. The program declares them handled by printing their ids. */
 export class LineFeed implements Feed {

@@ -1,5 +1,5 @@
-import type { Source } from "../plan/plan.js";
-import { chooseKeys, FIRST_ID, KEYS, PARTITIONS, render } from "./templates.js";
+import type { Source } from "../plan/plan.ts";
+import { chooseKeys, FIRST_ID, KEYS, PARTITIONS, render } from "./templates.ts";
 
 /** A record that is about to be fed. Everything in it follows from its id. */
 export interface NewInput {

@@ -1,7 +1,7 @@
 // Puts ids into input records, and finds them again in outputs.
 
 import { crc32 } from "node:zlib";
-import { partitionForKey } from "../../core/base/partitioner.js";
+import { partitionForKey } from "../../core/base/partitioner.ts";
 
 /** The first id. All ids have nine digits, so that they fit an int32 and stand out in any output. */
 export const FIRST_ID = 731_000_001;

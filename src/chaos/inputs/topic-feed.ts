@@ -1,8 +1,8 @@
-import type { Input } from "../ledger.js";
-import type { Traffic } from "../traffic/traffic.js";
-import type { Stage } from "../trial/stage.js";
-import type { Feed, Position } from "./feed.js";
-import type { NewInput } from "./record-maker.js";
+import type { Input } from "../ledger.ts";
+import type { Traffic } from "../traffic/traffic.ts";
+import type { Stage } from "../trial/stage.ts";
+import type { Feed, Position } from "./feed.ts";
+import type { NewInput } from "./record-maker.ts";
 
 /** Writes records to the input topics. The program declares them handled by committing or acknowledging them. */
 export class TopicFeed implements Feed {

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { idsIn } from "../inputs/templates.js";
-import type { Written } from "../ledger.js";
-import { LOOPBACK, listen } from "../local-sockets.js";
-import type { HeldWrite, Output } from "./output.js";
+import { idsIn } from "../inputs/templates.ts";
+import type { Written } from "../ledger.ts";
+import { LOOPBACK, listen } from "../local-sockets.ts";
+import type { HeldWrite, Output } from "./output.ts";
 
 const MAX_BODY_LENGTH = 16 * 1024 * 1024;
 

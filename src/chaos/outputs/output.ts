@@ -1,4 +1,4 @@
-import type { Written } from "../ledger.js";
+import type { Written } from "../ledger.ts";
 
 /** A write of the program that has not taken effect yet. */
 export interface HeldWrite {

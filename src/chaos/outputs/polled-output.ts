@@ -1,14 +1,14 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { decodeLossily } from "../../core/config/file-text.js";
-import { invalidValue } from "../../embedded/options.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import { idsIn } from "../inputs/templates.js";
-import type { Written } from "../ledger.js";
-import type { Plan } from "../plan/plan.js";
-import { runShell } from "../trial/shell.js";
-import type { Output } from "./output.js";
+import { decodeLossily } from "../../core/config/file-text.ts";
+import { invalidValue } from "../../embedded/options.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import { idsIn } from "../inputs/templates.ts";
+import type { Written } from "../ledger.ts";
+import type { Plan } from "../plan/plan.ts";
+import { runShell } from "../trial/shell.ts";
+import type { Output } from "./output.ts";
 
 const FILE_INTERVAL_MS = 100;
 const QUERY_INTERVAL_MS = 500;

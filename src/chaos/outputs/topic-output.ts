@@ -1,13 +1,13 @@
-import type { HoldRule } from "../../cluster/requests/request-tap.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { topicTest } from "../../core/server/front/topic-faults.js";
-import { recordsIn } from "../../embedded/holds.js";
-import { decodedFields, type TopicRecord } from "../../embedded/records.js";
-import { idsIn } from "../inputs/templates.js";
-import type { Written } from "../ledger.js";
-import type { Stage } from "../trial/stage.js";
-import type { HeldWrite, Output } from "./output.js";
+import type { HoldRule } from "../../cluster/requests/request-tap.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { topicTest } from "../../core/server/front/topic-faults.ts";
+import { recordsIn } from "../../embedded/holds.ts";
+import { decodedFields, type TopicRecord } from "../../embedded/records.ts";
+import { idsIn } from "../inputs/templates.ts";
+import type { Written } from "../ledger.ts";
+import type { Stage } from "../trial/stage.ts";
+import type { HeldWrite, Output } from "./output.ts";
 
 /** The errors of failed writes. Clients retry the first by themselves, and report the second to the program. */
 const ERRORS = { retriable: ErrorCode.NOT_ENOUGH_REPLICAS, fatal: ErrorCode.UNKNOWN_SERVER_ERROR };

@@ -1,10 +1,10 @@
 // Parses the addresses of dependencies and of the program's endpoint, which must all be on this machine.
 
 import { isIP } from "node:net";
-import { isLoopback } from "../../core/base/network-address.js";
-import { formatValue } from "../../embedded/error.js";
-import { invalidValue } from "../../embedded/options.js";
-import { invalid } from "./option-rules.js";
+import { isLoopback } from "../../core/base/network-address.ts";
+import { formatValue } from "../../embedded/error.ts";
+import { invalidValue } from "../../embedded/options.ts";
+import { invalid } from "./option-rules.ts";
 
 /** A server on the loopback interface. */
 export interface LocalAddress {

@@ -1,10 +1,10 @@
 // Checks each option by itself.
 
-import { isTopicName, TOPIC_NAMES } from "../../admin/topics/topic-spec.js";
-import { HoldfastError } from "../../embedded/error.js";
-import { invalidValue, isPlainObject } from "../../embedded/options.js";
-import { type ChaosOptions, FRAMEWORK_TITLES, type OptionNamer } from "../options.js";
-import { SCENARIO_NAMES } from "../report.js";
+import { isTopicName, TOPIC_NAMES } from "../../admin/topics/topic-spec.ts";
+import { HoldfastError } from "../../embedded/error.ts";
+import { invalidValue, isPlainObject } from "../../embedded/options.ts";
+import { type ChaosOptions, FRAMEWORK_TITLES, type OptionNamer } from "../options.ts";
+import { SCENARIO_NAMES } from "../report.ts";
 
 type Rule = readonly [allowed: string, test: (value: unknown) => boolean];
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ChaosOptions } from "../options.js";
-import { planOf } from "./plan.js";
+import type { ChaosOptions } from "../options.ts";
+import { planOf } from "./plan.ts";
 
 const plan = (options: Partial<ChaosOptions>) =>
   planOf({ command: ["program"], input: "orders", output: "invoices", ...options }, (name) => name);

@@ -1,11 +1,11 @@
 // Checks the options in combination, and adds the defaults.
 
-import { formatValue } from "../../embedded/error.js";
-import { invalidValue } from "../../embedded/options.js";
-import type { ChaosOptions, OptionNamer } from "../options.js";
-import { type Dependency, type Endpoint, parseDependency, parseEndpoint } from "./addresses.js";
-import { checkEachOption, invalid } from "./option-rules.js";
-import { chooseScenarios, type ScenarioChoice } from "./scenario-choice.js";
+import { formatValue } from "../../embedded/error.ts";
+import { invalidValue } from "../../embedded/options.ts";
+import type { ChaosOptions, OptionNamer } from "../options.ts";
+import { type Dependency, type Endpoint, parseDependency, parseEndpoint } from "./addresses.ts";
+import { checkEachOption, invalid } from "./option-rules.ts";
+import { chooseScenarios, type ScenarioChoice } from "./scenario-choice.ts";
 
 /** A topic, standard input or endpoint from which the program gets records. */
 export interface Source {

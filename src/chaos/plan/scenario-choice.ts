@@ -1,6 +1,6 @@
-import type { ChaosOptions, OptionNamer } from "../options.js";
-import { SCENARIO_NAMES, type ScenarioName, type UntestedScenario } from "../report.js";
-import { invalid } from "./option-rules.js";
+import type { ChaosOptions, OptionNamer } from "../options.ts";
+import { SCENARIO_NAMES, type ScenarioName, type UntestedScenario } from "../report.ts";
+import { invalid } from "./option-rules.ts";
 
 export interface ScenarioChoice {
   readonly scenarios: readonly ScenarioName[];

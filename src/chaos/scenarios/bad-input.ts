@@ -1,9 +1,9 @@
 // Scenarios with records that the program must not handle.
 
-import { PARTITIONS, render } from "../inputs/templates.js";
-import type { Trial } from "../trial/trial.js";
-import type { Injection } from "./injection.js";
-import { FIRST_WAVE } from "./moments.js";
+import { PARTITIONS, render } from "../inputs/templates.ts";
+import type { Trial } from "../trial/trial.ts";
+import type { Injection } from "./injection.ts";
+import { FIRST_WAVE } from "./moments.ts";
 
 export async function abortedInput(trial: Trial): Promise<Injection> {
   const aborted = await trial.feed(FIRST_WAVE, "abort");

@@ -1,12 +1,12 @@
 // A write to the dead-letter topic fails.
 
-import { idsCarried } from "../dependencies/writes.js";
-import { PARTITIONS } from "../inputs/templates.js";
-import type { Input } from "../ledger.js";
-import type { Trial } from "../trial/trial.js";
-import { sendFails } from "./failed-sends.js";
-import type { Injection } from "./injection.js";
-import { CONFIRMATION_MS, FIRST_WAVE, holdWrites } from "./moments.js";
+import { idsCarried } from "../dependencies/writes.ts";
+import { PARTITIONS } from "../inputs/templates.ts";
+import type { Input } from "../ledger.ts";
+import type { Trial } from "../trial/trial.ts";
+import { sendFails } from "./failed-sends.ts";
+import type { Injection } from "./injection.ts";
+import { CONFIRMATION_MS, FIRST_WAVE, holdWrites } from "./moments.ts";
 
 export async function deadLetterFails(trial: Trial): Promise<Injection> {
   const { ledger } = trial;

@@ -1,18 +1,18 @@
 // Scenarios that break a database or service through its proxy.
 
-import { counted } from "../../core/base/text.js";
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import type { Link } from "../dependencies/link.js";
-import type { DependencyProxy } from "../dependencies/proxy.js";
-import type { Input, Written } from "../ledger.js";
-import type { Output } from "../outputs/output.js";
-import { RECORDS } from "../trial/baseline.js";
-import { settle } from "../trial/settle.js";
-import { isSameState, stateOf } from "../trial/state.js";
-import type { Trial } from "../trial/trial.js";
-import { type Injection, NO_WRITE } from "./injection.js";
-import { killWhileHeld } from "./kills.js";
-import { ARRIVAL_MS, commitWaitMs, FIRST_WAVE, holdWrites, untilBrokenPromise } from "./moments.js";
+import { counted } from "../../core/base/text.ts";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import type { Link } from "../dependencies/link.ts";
+import type { DependencyProxy } from "../dependencies/proxy.ts";
+import type { Input, Written } from "../ledger.ts";
+import type { Output } from "../outputs/output.ts";
+import { RECORDS } from "../trial/baseline.ts";
+import { settle } from "../trial/settle.ts";
+import { isSameState, stateOf } from "../trial/state.ts";
+import type { Trial } from "../trial/trial.ts";
+import { type Injection, NO_WRITE } from "./injection.ts";
+import { killWhileHeld } from "./kills.ts";
+import { ARRIVAL_MS, commitWaitMs, FIRST_WAVE, holdWrites, untilBrokenPromise } from "./moments.ts";
 
 /** Number of failures that exhausts the usual limits on retries. Spring Kafka's default is ten attempts. */
 const ENOUGH_FAILURES = 12;

@@ -1,12 +1,12 @@
 // Scenarios in which a write to the output fails.
 
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import type { HeldWrite } from "../outputs/output.js";
-import { RECORDS } from "../trial/baseline.js";
-import { READY_TIMEOUT_MS } from "../trial/stage.js";
-import type { Trial } from "../trial/trial.js";
-import { type Injection, NO_WRITE } from "./injection.js";
-import { aimedOutput, commitWaitMs, FIRST_WAVE, holdWrites, promiseText, untilBrokenPromise } from "./moments.js";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import type { HeldWrite } from "../outputs/output.ts";
+import { RECORDS } from "../trial/baseline.ts";
+import { READY_TIMEOUT_MS } from "../trial/stage.ts";
+import type { Trial } from "../trial/trial.ts";
+import { type Injection, NO_WRITE } from "./injection.ts";
+import { aimedOutput, commitWaitMs, FIRST_WAVE, holdWrites, promiseText, untilBrokenPromise } from "./moments.ts";
 
 /** Time for a second request to follow a held one, in ms. */
 const SECOND_BATCH_MS = 700;

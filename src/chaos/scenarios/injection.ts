@@ -1,5 +1,5 @@
-import type { Input } from "../ledger.js";
-import type { Trial } from "../trial/trial.js";
+import type { Input } from "../ledger.ts";
+import type { Trial } from "../trial/trial.ts";
 
 /** What a scenario did. */
 export interface Injection {

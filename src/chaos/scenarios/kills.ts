@@ -1,11 +1,11 @@
 // Scenarios that kill the program between its work and its commit.
 
-import type { Input } from "../ledger.js";
-import type { HeldWrite } from "../outputs/output.js";
-import { RECORDS } from "../trial/baseline.js";
-import { HAS_SIGNALS } from "../trial/program.js";
-import type { Trial } from "../trial/trial.js";
-import { type Injection, NO_SIGNALS, NO_WRITE } from "./injection.js";
+import type { Input } from "../ledger.ts";
+import type { HeldWrite } from "../outputs/output.ts";
+import { RECORDS } from "../trial/baseline.ts";
+import { HAS_SIGNALS } from "../trial/program.ts";
+import type { Trial } from "../trial/trial.ts";
+import { type Injection, NO_SIGNALS, NO_WRITE } from "./injection.ts";
 import {
   aimedOutput,
   CONFIRMATION_MS,
@@ -17,7 +17,7 @@ import {
   type Receiver,
   untilBrokenPromise,
   withoutCommits,
-} from "./moments.js";
+} from "./moments.ts";
 
 /** Maximum number of records that keep a program busy until it commits. */
 const MAX_BUSY_RECORDS = 240;

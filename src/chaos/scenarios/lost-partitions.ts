@@ -1,10 +1,10 @@
 // Scenarios in which the program loses its partitions while it handles records.
 
-import { RECORDS } from "../trial/baseline.js";
-import { HAS_SIGNALS } from "../trial/program.js";
-import type { Trial } from "../trial/trial.js";
-import { type Injection, NO_SIGNALS, NO_WRITE } from "./injection.js";
-import { ARRIVAL_MS, commitWaitMs, holdNextCommits, holdWrites, noCommitsText, receiverOf } from "./moments.js";
+import { RECORDS } from "../trial/baseline.ts";
+import { HAS_SIGNALS } from "../trial/program.ts";
+import type { Trial } from "../trial/trial.ts";
+import { type Injection, NO_SIGNALS, NO_WRITE } from "./injection.ts";
+import { ARRIVAL_MS, commitWaitMs, holdNextCommits, holdWrites, noCommitsText, receiverOf } from "./moments.ts";
 
 /** Time for a resumed instance to do damage, in ms. */
 const ZOMBIE_MS = 2500;

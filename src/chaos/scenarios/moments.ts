@@ -1,11 +1,11 @@
 // Holds a program's writes, and waits for the moments at which a fault does most harm.
 
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import { idsCarried } from "../dependencies/writes.js";
-import { type Input, placeOf } from "../ledger.js";
-import type { HeldWrite, Output } from "../outputs/output.js";
-import type { Trial } from "../trial/trial.js";
-import type { Injection } from "./injection.js";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import { idsCarried } from "../dependencies/writes.ts";
+import { type Input, placeOf } from "../ledger.ts";
+import type { HeldWrite, Output } from "../outputs/output.ts";
+import type { Trial } from "../trial/trial.ts";
+import type { Injection } from "./injection.ts";
 
 /** Time within which an automatic commit arrives, in ms. The usual interval is 5 s. */
 const AUTO_COMMIT_MS = 6500;

@@ -1,12 +1,12 @@
 // A second instance joins a busy one, which then leaves.
 
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import { PARTITIONS } from "../inputs/templates.js";
-import { HAS_SIGNALS, type Program } from "../trial/program.js";
-import type { Trial } from "../trial/trial.js";
-import { type Injection, NO_SIGNALS } from "./injection.js";
-import { commitWaitMs, noCommitsText } from "./moments.js";
-import { GRACEFUL_STOP_MS } from "./stops.js";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import { PARTITIONS } from "../inputs/templates.ts";
+import { HAS_SIGNALS, type Program } from "../trial/program.ts";
+import type { Trial } from "../trial/trial.ts";
+import { type Injection, NO_SIGNALS } from "./injection.ts";
+import { commitWaitMs, noCommitsText } from "./moments.ts";
+import { GRACEFUL_STOP_MS } from "./stops.ts";
 
 /** Pause between records, in ms. It is short, so that a program's buffer is rarely empty when it loses a partition. */
 const FEED_INTERVAL_MS = 40;

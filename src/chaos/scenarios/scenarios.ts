@@ -1,13 +1,13 @@
-import type { ScenarioName } from "../report.js";
-import { abortedInput, poison } from "./bad-input.js";
-import { deadLetterFails } from "./dead-letters.js";
-import { dependencyDown, killDuringWrite, responseLost, writeFails } from "./dependency-faults.js";
-import { firstBatchFails, leaderDies, longOutage, sendFails } from "./failed-sends.js";
-import type { Scenario } from "./injection.js";
-import { killAfterCommit, killBeforeCommit } from "./kills.js";
-import { slowHandler, zombie } from "./lost-partitions.js";
-import { rollingDeploy } from "./rolling-deploy.js";
-import { busyStop, idleRestart } from "./stops.js";
+import type { ScenarioName } from "../report.ts";
+import { abortedInput, poison } from "./bad-input.ts";
+import { deadLetterFails } from "./dead-letters.ts";
+import { dependencyDown, killDuringWrite, responseLost, writeFails } from "./dependency-faults.ts";
+import { firstBatchFails, leaderDies, longOutage, sendFails } from "./failed-sends.ts";
+import type { Scenario } from "./injection.ts";
+import { killAfterCommit, killBeforeCommit } from "./kills.ts";
+import { slowHandler, zombie } from "./lost-partitions.ts";
+import { rollingDeploy } from "./rolling-deploy.ts";
+import { busyStop, idleRestart } from "./stops.ts";
 
 export const SCENARIOS: Readonly<Record<Exclude<ScenarioName, "baseline">, Scenario>> = {
   "first-batch-fails": firstBatchFails,

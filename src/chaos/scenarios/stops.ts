@@ -1,10 +1,10 @@
 // Scenarios that stop the program with SIGTERM, as a deployment does.
 
-import { RECORDS } from "../trial/baseline.js";
-import { HAS_SIGNALS, type Program } from "../trial/program.js";
-import type { Trial } from "../trial/trial.js";
-import { type Injection, NO_SIGNALS, NO_WRITE } from "./injection.js";
-import { holdNextCommits, holdWrites, receiverOf, untilCommitted } from "./moments.js";
+import { RECORDS } from "../trial/baseline.ts";
+import { HAS_SIGNALS, type Program } from "../trial/program.ts";
+import type { Trial } from "../trial/trial.ts";
+import { type Injection, NO_SIGNALS, NO_WRITE } from "./injection.ts";
+import { holdNextCommits, holdWrites, receiverOf, untilCommitted } from "./moments.ts";
 
 export const GRACEFUL_STOP_MS = 10_000;
 /** Time for which writes stay held after SIGTERM, in ms. */

@@ -1,11 +1,11 @@
 // Reads which records of the input a share consumer declares handled.
 
-import { isRequestFor } from "../../cluster/in-process/requests.js";
-import type { ClientRequest } from "../../cluster/requests/client-request.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { Request } from "../../core/server/front/request.js";
-import { AcknowledgeType, forEachRun } from "../../core/shares/acknowledgements.js";
-import { type Input, placeOf } from "../ledger.js";
+import { isRequestFor } from "../../cluster/in-process/requests.ts";
+import type { ClientRequest } from "../../cluster/requests/client-request.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { Request } from "../../core/server/front/request.ts";
+import { AcknowledgeType, forEachRun } from "../../core/shares/acknowledgements.ts";
+import { type Input, placeOf } from "../ledger.ts";
 
 /** Consecutive offsets of an input partition. */
 export interface OffsetRun {

@@ -1,4 +1,4 @@
-import type { ClientRequest } from "../../cluster/requests/client-request.js";
+import type { ClientRequest } from "../../cluster/requests/client-request.ts";
 
 /** Tells the instances of a program apart by their connections, whose ids grow. */
 export class Connections {

@@ -1,4 +1,4 @@
-import type { ChaosFramework } from "../options.js";
+import type { ChaosFramework } from "../options.ts";
 
 /** Patterns for a framework's default client id, or for the names in its logs. */
 const SIGNATURES: readonly (readonly [RegExp, ChaosFramework])[] = [

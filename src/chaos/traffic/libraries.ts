@@ -1,4 +1,4 @@
-import type { Request } from "../../core/server/front/request.js";
+import type { Request } from "../../core/server/front/request.ts";
 
 export type Library =
   | "Java"

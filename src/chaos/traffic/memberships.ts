@@ -1,6 +1,6 @@
-import { readSubscription } from "../../core/groups/consumer/embedded-protocol.js";
-import type { Request } from "../../core/server/front/request.js";
-import { awakeMs } from "../../runtime/time/awake-time.js";
+import { readSubscription } from "../../core/groups/consumer/embedded-protocol.ts";
+import type { Request } from "../../core/server/front/request.ts";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
 
 /** The fields in which the requests of both group protocols describe a member. */
 interface MemberRequest {

@@ -1,18 +1,18 @@
-import { isRequestFor } from "../../cluster/in-process/requests.js";
-import type { ClientRequest } from "../../cluster/requests/client-request.js";
-import type { RequestWatcher } from "../../cluster/requests/request-tap.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { ObservedSettings } from "../../core/server/clients/observed-settings.js";
-import type { Request } from "../../core/server/front/request.js";
-import { PARTITIONS } from "../inputs/templates.js";
-import { type Input, placeOf } from "../ledger.js";
-import type { ChaosFramework } from "../options.js";
-import { type AcknowledgeResponse, contains, finishedIn, isStored, type OffsetRun } from "./acknowledgements.js";
-import { Connections } from "./connections.js";
-import { frameworkIn } from "./frameworks.js";
-import { type Library, libraryOf } from "./libraries.js";
-import { Memberships, subscriptionOf } from "./memberships.js";
+import { isRequestFor } from "../../cluster/in-process/requests.ts";
+import type { ClientRequest } from "../../cluster/requests/client-request.ts";
+import type { RequestWatcher } from "../../cluster/requests/request-tap.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { ObservedSettings } from "../../core/server/clients/observed-settings.ts";
+import type { Request } from "../../core/server/front/request.ts";
+import { PARTITIONS } from "../inputs/templates.ts";
+import { type Input, placeOf } from "../ledger.ts";
+import type { ChaosFramework } from "../options.ts";
+import { type AcknowledgeResponse, contains, finishedIn, isStored, type OffsetRun } from "./acknowledgements.ts";
+import { Connections } from "./connections.ts";
+import { frameworkIn } from "./frameworks.ts";
+import { type Library, libraryOf } from "./libraries.ts";
+import { Memberships, subscriptionOf } from "./memberships.ts";
 
 /** The fields of the responses that `Traffic` reads. */
 interface Response extends AcknowledgeResponse {

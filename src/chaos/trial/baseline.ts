@@ -1,10 +1,10 @@
 // Starts the program, learns how it behaves without a fault, and names the cause if it does nothing.
 
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import { HttpFeed } from "../inputs/http-feed.js";
-import type { Input } from "../ledger.js";
-import { learnPattern, REPEATS } from "./output-pattern.js";
-import { MAX_EXITS, type Trial } from "./trial.js";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import { HttpFeed } from "../inputs/http-feed.ts";
+import type { Input } from "../ledger.ts";
+import { learnPattern, REPEATS } from "./output-pattern.ts";
+import { MAX_EXITS, type Trial } from "./trial.ts";
 
 export const RECORDS = 10;
 /** Number of records from which a filter is learned. They reveal a period of up to 20 ids. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { learnPattern } from "./output-pattern.js";
+import { learnPattern } from "./output-pattern.ts";
 
 const learn = (countOf: (id: number) => number) =>
   learnPattern(new Map(Array.from({ length: 60 }, (_, id) => [id, countOf(id)])));

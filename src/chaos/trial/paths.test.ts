@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RecordMaker } from "../inputs/record-maker.js";
-import { FIRST_ID } from "../inputs/templates.js";
-import { planOf } from "../plan/plan.js";
-import { SCENARIO_NAMES } from "../report.js";
-import { combine, type PathResult } from "../verdicts/coverage.js";
-import { experimentsOf, type Path, pathsOf } from "./paths.js";
+import { RecordMaker } from "../inputs/record-maker.ts";
+import { FIRST_ID } from "../inputs/templates.ts";
+import { planOf } from "../plan/plan.ts";
+import { SCENARIO_NAMES } from "../report.ts";
+import { combine, type PathResult } from "../verdicts/coverage.ts";
+import { experimentsOf, type Path, pathsOf } from "./paths.ts";
 
 function withTemplates(...record: string[]): { records: RecordMaker; paths: Path[] } {
   const plan = planOf({ command: ["app"], input: "orders", output: "invoices", record }, String);

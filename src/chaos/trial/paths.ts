@@ -1,8 +1,8 @@
 // Lists the ways that a record can take through the program. Each may have its own code, and so needs its own faults.
 
-import type { RecordKind } from "../inputs/record-maker.js";
-import type { Plan } from "../plan/plan.js";
-import type { ScenarioName } from "../report.js";
+import type { RecordKind } from "../inputs/record-maker.ts";
+import type { Plan } from "../plan/plan.ts";
+import type { ScenarioName } from "../report.ts";
 
 /** The records of one input and template, and one of the outputs that each of them has. */
 export interface Path {

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawnSync } from "node:child_process";
 import type { Readable } from "node:stream";
 import { spawn } from "cross-spawn";
-import type { Guardian } from "../../cluster/guardian.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import type { Guardian } from "../../cluster/guardian.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 export const HAS_SIGNALS = process.platform !== "win32";
 const MAX_LINE_LENGTH = 65_536;

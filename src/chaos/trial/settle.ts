@@ -1,7 +1,7 @@
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import { PARTITIONS } from "../inputs/templates.js";
-import type { Input } from "../ledger.js";
-import { MAX_EXITS, type Trial } from "./trial.js";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import { PARTITIONS } from "../inputs/templates.ts";
+import type { Input } from "../ledger.ts";
+import { MAX_EXITS, type Trial } from "./trial.ts";
 
 /** Quiet time after which a record without output is lost, if the program has committed past it, in ms. */
 const QUIET_AFTER_COMMIT_MS = 2000;

@@ -1,6 +1,6 @@
 import { exec } from "node:child_process";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { Plan } from "../plan/plan.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Plan } from "../plan/plan.ts";
 
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 /** A setup may migrate a database or build the program. */

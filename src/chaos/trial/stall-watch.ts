@@ -1,4 +1,4 @@
-import { clearInterval, performance, setInterval, wallMs } from "../../runtime/time/real-time.js";
+import { clearInterval, performance, setInterval, wallMs } from "../../runtime/time/real-time.ts";
 
 const PROBE_MS = 100;
 

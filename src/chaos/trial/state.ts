@@ -1,9 +1,9 @@
 // Reads the state of a program that aggregates, and finds the states that it has without faults.
 
-import { awakeMs } from "../../runtime/time/awake-time.js";
-import type { Written } from "../ledger.js";
-import { startProgram } from "./baseline.js";
-import type { Trial } from "./trial.js";
+import { awakeMs } from "../../runtime/time/awake-time.ts";
+import type { Written } from "../ledger.ts";
+import { startProgram } from "./baseline.ts";
+import type { Trial } from "./trial.ts";
 
 /** The rows of a store, or the last value of each key of a topic, sorted. */
 export type State = readonly string[];

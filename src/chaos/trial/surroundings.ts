@@ -1,17 +1,17 @@
-import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
-import { DependencyProxy } from "../dependencies/proxy.js";
-import type { Feed } from "../inputs/feed.js";
-import { HttpFeed } from "../inputs/http-feed.js";
-import { LineFeed } from "../inputs/line-feed.js";
-import { TopicFeed } from "../inputs/topic-feed.js";
-import { HttpOutput } from "../outputs/http-output.js";
-import type { Output } from "../outputs/output.js";
-import { polledOutput } from "../outputs/polled-output.js";
-import { TopicOutput } from "../outputs/topic-output.js";
-import { listOf, type Plan } from "../plan/plan.js";
-import { Traffic } from "../traffic/traffic.js";
-import { runShell } from "./shell.js";
-import { Stage } from "./stage.js";
+import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.ts";
+import { DependencyProxy } from "../dependencies/proxy.ts";
+import type { Feed } from "../inputs/feed.ts";
+import { HttpFeed } from "../inputs/http-feed.ts";
+import { LineFeed } from "../inputs/line-feed.ts";
+import { TopicFeed } from "../inputs/topic-feed.ts";
+import { HttpOutput } from "../outputs/http-output.ts";
+import type { Output } from "../outputs/output.ts";
+import { polledOutput } from "../outputs/polled-output.ts";
+import { TopicOutput } from "../outputs/topic-output.ts";
+import { listOf, type Plan } from "../plan/plan.ts";
+import { Traffic } from "../traffic/traffic.ts";
+import { runShell } from "./shell.ts";
+import { Stage } from "./stage.ts";
 
 /** Everything that the program talks to in one run. */
 export interface Surroundings {

@@ -1,5 +1,5 @@
-import { type ChaosFramework, FRAMEWORK_TITLES } from "../options.js";
-import type { Library } from "../traffic/libraries.js";
+import { type ChaosFramework, FRAMEWORK_TITLES } from "../options.ts";
+import type { Library } from "../traffic/libraries.ts";
 
 type Advice = { readonly any: string } & { readonly [L in Library]?: string };
 

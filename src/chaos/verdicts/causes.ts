@@ -1,10 +1,10 @@
 // Names the mistake behind a finding.
 
-import { type Input, placeOf } from "../ledger.js";
-import type { ScenarioName } from "../report.js";
-import type { Trial } from "../trial/trial.js";
-import type { Remedy } from "./advice.js";
-import type { Observation } from "./observation.js";
+import { type Input, placeOf } from "../ledger.ts";
+import type { ScenarioName } from "../report.ts";
+import type { Trial } from "../trial/trial.ts";
+import type { Remedy } from "./advice.ts";
+import type { Observation } from "./observation.ts";
 
 export type Cause = readonly [because: string, remedy: Remedy];
 

@@ -1,9 +1,9 @@
 // Makes sure that a pass covers only the paths that got the fault.
 
-import { counted } from "../../core/base/text.js";
-import type { ScenarioResult, UntestedPath } from "../report.js";
-import { MAX_PATHS } from "../trial/paths.js";
-import type { Trial } from "../trial/trial.js";
+import { counted } from "../../core/base/text.ts";
+import type { ScenarioResult, UntestedPath } from "../report.ts";
+import { MAX_PATHS } from "../trial/paths.ts";
+import type { Trial } from "../trial/trial.ts";
 
 /** The result of one run of a scenario. */
 export interface PathResult extends ScenarioResult {

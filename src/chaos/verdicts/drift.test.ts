@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { driftsOf } from "./drift.js";
+import { driftsOf } from "./drift.ts";
 
 function directions(actual: readonly number[], expected: readonly number[]): (string | null)[] {
   const states = (totals: readonly number[]): string[][] => totals.map((total) => [`c-1|${total}`]);

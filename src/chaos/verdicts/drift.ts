@@ -1,6 +1,6 @@
 // Compares the states of a run with faults and of one without.
 
-import { isSameState, type State } from "../trial/state.js";
+import { isSameState, type State } from "../trial/state.ts";
 
 /** A difference that one scenario has added to the state. */
 export interface Drift {

@@ -1,10 +1,10 @@
 // Turns what was observed in a scenario into findings, with their causes.
 
-import { counted } from "../../core/base/text.js";
-import { type Input, placeOf } from "../ledger.js";
-import type { ChaosFinding, ScenarioResult } from "../report.js";
-import type { Trial } from "../trial/trial.js";
-import { adviceFor } from "./advice.js";
+import { counted } from "../../core/base/text.ts";
+import { type Input, placeOf } from "../ledger.ts";
+import type { ChaosFinding, ScenarioResult } from "../report.ts";
+import type { Trial } from "../trial/trial.ts";
+import { adviceFor } from "./advice.ts";
 import {
   type Cause,
   FAILED_WRITES,
@@ -13,9 +13,9 @@ import {
   whyLost,
   whyMismatched,
   whyReordered,
-} from "./causes.js";
-import { driftText } from "./drift.js";
-import type { Observation } from "./observation.js";
+} from "./causes.ts";
+import { driftText } from "./drift.ts";
+import type { Observation } from "./observation.ts";
 
 const MAX_LISTED_IDS = 3;
 /** Shortest stall of the machine that may exceed a correct program's timeouts, in ms. */

@@ -1,10 +1,10 @@
 // Lists the risks that are not findings, and the limits of a run.
 
-import { risksOf } from "../../admin/clients/client-risks.js";
-import { counted } from "../../core/base/text.js";
-import type { Input } from "../ledger.js";
-import type { Trial } from "../trial/trial.js";
-import { adviceFor } from "./advice.js";
+import { risksOf } from "../../admin/clients/client-risks.ts";
+import { counted } from "../../core/base/text.ts";
+import type { Input } from "../ledger.ts";
+import type { Trial } from "../trial/trial.ts";
+import { adviceFor } from "./advice.ts";
 
 export function notesOf(trial: Trial): string[] {
   const { traffic, options, output, proxies } = trial;

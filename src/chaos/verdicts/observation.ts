@@ -1,9 +1,9 @@
-import type { Input } from "../ledger.js";
-import type { Injection } from "../scenarios/injection.js";
-import type { Experiment } from "../trial/paths.js";
-import type { State } from "../trial/state.js";
-import type { Remedy } from "./advice.js";
-import type { Drift } from "./drift.js";
+import type { Input } from "../ledger.ts";
+import type { Injection } from "../scenarios/injection.ts";
+import type { Experiment } from "../trial/paths.ts";
+import type { State } from "../trial/state.ts";
+import type { Remedy } from "./advice.ts";
+import type { Drift } from "./drift.ts";
 
 /** What was observed in one run of a scenario. */
 export interface Observation extends Experiment {

@@ -1,9 +1,9 @@
-import { possibleReasonsText } from "../../admin/why/why-causes.js";
-import type { Settled } from "../trial/settle.js";
-import { MAX_EXITS, type Trial } from "../trial/trial.js";
-import type { Remedy } from "./advice.js";
-import { DEPENDENCY_FAILURES } from "./causes.js";
-import type { Observation } from "./observation.js";
+import { possibleReasonsText } from "../../admin/why/why-causes.ts";
+import type { Settled } from "../trial/settle.ts";
+import { MAX_EXITS, type Trial } from "../trial/trial.ts";
+import type { Remedy } from "./advice.ts";
+import { DEPENDENCY_FAILURES } from "./causes.ts";
+import type { Observation } from "./observation.ts";
 
 /** Finds out why the program has stopped making progress, while the cluster can still be asked. */
 export async function explainStall(

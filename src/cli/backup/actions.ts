@@ -1,20 +1,20 @@
-import { reportBackup } from "../../admin/backup/backup-report.js";
-import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.js";
-import { DAMAGE_ADVICE, Damage } from "../../backup/repository.js";
-import { lossesIn } from "../../backup/rotation.js";
-import { distinct, Presence, presentMoments } from "../../backup/rounds/presence.js";
-import { chainName, momentText, type Span } from "../../backup/rounds/round.js";
-import { Timeline, withSpan } from "../../backup/rounds/timeline.js";
-import { verifyTimeline } from "../../backup/rounds/verification.js";
-import { formatBytes } from "../../console/units.js";
-import { Failure } from "../../runtime/failure.js";
-import { counted, note, print, printJson, table } from "../output/output.js";
-import { type CommonOptions, withAdmin } from "../with-admin.js";
-import { type ReadOptions, repositoryOf, timelineOf, withChosen } from "./chosen.js";
-import { openStore } from "./open-store.js";
-import { progress } from "./progress.js";
-import { describe, incompleteText, promotedText, removalText, summaryOf, warnOfGaps } from "./report.js";
-import { chooseSource, type SourceOptions } from "./source.js";
+import { reportBackup } from "../../admin/backup/backup-report.ts";
+import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.ts";
+import { DAMAGE_ADVICE, Damage } from "../../backup/repository.ts";
+import { lossesIn } from "../../backup/rotation.ts";
+import { distinct, Presence, presentMoments } from "../../backup/rounds/presence.ts";
+import { chainName, momentText, type Span } from "../../backup/rounds/round.ts";
+import { Timeline, withSpan } from "../../backup/rounds/timeline.ts";
+import { verifyTimeline } from "../../backup/rounds/verification.ts";
+import { formatBytes } from "../../console/units.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { counted, note, print, printJson, table } from "../output/output.ts";
+import { type CommonOptions, withAdmin } from "../with-admin.ts";
+import { type ReadOptions, repositoryOf, timelineOf, withChosen } from "./chosen.ts";
+import { openStore } from "./open-store.ts";
+import { progress } from "./progress.ts";
+import { describe, incompleteText, promotedText, removalText, summaryOf, warnOfGaps } from "./report.ts";
+import { chooseSource, type SourceOptions } from "./source.ts";
 
 export interface CreateOptions extends CommonOptions, SourceOptions {
   readonly keep?: number;
@@ -23,7 +23,7 @@ export interface CreateOptions extends CommonOptions, SourceOptions {
 }
 
 export async function create(directory: string, options: CreateOptions): Promise<void> {
-  const { createBackup } = await import("../../backup/create.js");
+  const { createBackup } = await import("../../backup/create.ts");
   const store = await openStore(directory);
   const onProgress = progress("Copied");
   const { manifest, copiedBytes, removals } = await withAdmin(options, async (admin) => {

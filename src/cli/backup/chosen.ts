@@ -1,12 +1,12 @@
-import type { Backup } from "../../backup/backup.js";
-import { Damage, Repository } from "../../backup/repository.js";
-import { type Choice, openChosen } from "../../backup/rounds/choice.js";
-import { Timeline } from "../../backup/rounds/timeline.js";
-import { STAMP } from "../../backup/store.js";
-import { Failure } from "../../runtime/failure.js";
-import { note } from "../output/output.js";
-import { openStore } from "./open-store.js";
-import { progress } from "./progress.js";
+import type { Backup } from "../../backup/backup.ts";
+import { Damage, Repository } from "../../backup/repository.ts";
+import { type Choice, openChosen } from "../../backup/rounds/choice.ts";
+import { Timeline } from "../../backup/rounds/timeline.ts";
+import { STAMP } from "../../backup/store.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { note } from "../output/output.ts";
+import { openStore } from "./open-store.ts";
+import { progress } from "./progress.ts";
 
 export interface ReadOptions extends Choice {
   readonly json?: boolean;

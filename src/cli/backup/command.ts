@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { parseDuration } from "../commands/time.js";
-import { timeParser } from "../instant.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { parseDuration } from "../commands/time.ts";
+import { timeParser } from "../instant.ts";
 import {
   addresses,
   assignment,
@@ -11,16 +11,16 @@ import {
   nonEmptyName,
   topicNameIn,
   wholeNumber,
-} from "../options.js";
-import { idParser } from "../reassignments/topic-reassign.js";
-import { addCommonOptions } from "../with-admin.js";
-import type { CreateOptions } from "./actions.js";
-import type { ReadOptions } from "./chosen.js";
-import { addFormatOptions, extraBrokerOption } from "./node-options.js";
-import type { RemoveOptions } from "./remove.js";
-import type { RestoreOptions } from "./restore.js";
-import type { RunOptions } from "./run.js";
-import type { FollowOptions, PromoteOptions } from "./standby.js";
+} from "../options.ts";
+import { idParser } from "../reassignments/topic-reassign.ts";
+import { addCommonOptions } from "../with-admin.ts";
+import type { CreateOptions } from "./actions.ts";
+import type { ReadOptions } from "./chosen.ts";
+import { addFormatOptions, extraBrokerOption } from "./node-options.ts";
+import type { RemoveOptions } from "./remove.ts";
+import type { RestoreOptions } from "./restore.ts";
+import type { RunOptions } from "./run.ts";
+import type { FollowOptions, PromoteOptions } from "./standby.ts";
 
 const MAX_ID = 2147483647;
 const NODE_OPTIONS = ["config", "set", "standalone", "initialControllers", "addScram", "extraBroker"];
@@ -29,8 +29,8 @@ export function define(): Command {
   const backup = new Command("backup").description(
     "back up a running cluster into a directory or an S3 bucket, and restore it",
   );
-  const actions = () => import("./actions.js");
-  const standby = () => import("./standby.js");
+  const actions = () => import("./actions.ts");
+  const standby = () => import("./standby.ts");
   const subcommand = (name: string, description: string, help: string): Command =>
     backup
       .command(name)
@@ -95,7 +95,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
           "1h",
         ),
       ),
-  ).action(async (directory: string, options: RunOptions) => (await import("./run.js")).run(directory, options));
+  ).action(async (directory: string, options: RunOptions) => (await import("./run.ts")).run(directory, options));
 
   subcommand(
     "list",
@@ -124,7 +124,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     .option("--yes", "do not ask for confirmation")
     .addOption(jsonOption())
     .action(async (directory: string, options: RemoveOptions) =>
-      (await import("./remove.js")).remove(directory, options),
+      (await import("./remove.ts")).remove(directory, options),
     );
 
   const restore = subcommand(
@@ -153,7 +153,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     .addOption(scramOption())
     .addOption(jsonOption())
     .action(async (directory: string, options: RestoreOptions) =>
-      (await import("./restore.js")).restore(directory, options),
+      (await import("./restore.ts")).restore(directory, options),
     );
 
   subcommand(

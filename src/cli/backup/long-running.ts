@@ -1,6 +1,6 @@
-import { THIS_PROCESS } from "../../admin/client/this-process.js";
-import { Service } from "../../backup/service.js";
-import { note } from "../output/output.js";
+import { THIS_PROCESS } from "../../admin/client/this-process.ts";
+import { Service } from "../../backup/service.ts";
+import { note } from "../output/output.ts";
 
 /** `run` and `follow` keep as little garbage as a node with this memory limit, and then stay below half of it. */
 export const NOMINAL_MEMORY_BYTES = 512 * 2 ** 20;

@@ -1,10 +1,10 @@
 // What a user must type after a restore or promotion, so that all nodes form the same cluster.
 
-import type { NewCluster } from "../../backup/new-cluster.js";
-import { formatShellCommand } from "../../console/command-line.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { isProtected } from "../../core/security/source-protection.js";
-import type { TargetOptions } from "./target.js";
+import type { NewCluster } from "../../backup/new-cluster.ts";
+import { formatShellCommand } from "../../console/command-line.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { isProtected } from "../../core/security/source-protection.ts";
+import type { TargetOptions } from "./target.ts";
 
 type NodeOptions = Omit<TargetOptions, "config" | "dataDir">;
 

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { assignment, each } from "../options.js";
+import { assignment, each } from "../options.ts";
 
 /** Adds the options with which a restored node is formatted. */
 export function addFormatOptions(command: Command, condition = ""): Command {

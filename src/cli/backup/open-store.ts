@@ -1,6 +1,6 @@
-import { DirectoryStore } from "../../backup/directory-store.js";
-import type { BackupStore } from "../../backup/store.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { DirectoryStore } from "../../backup/directory-store.ts";
+import type { BackupStore } from "../../backup/store.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /** Returns the store that a command's argument names: a directory, or `s3://BUCKET/PREFIX`. */
 export async function openStore(place: string): Promise<BackupStore> {
@@ -12,8 +12,8 @@ export async function openStore(place: string): Promise<BackupStore> {
     throw new Failure(`Backups cannot be kept at ${place}.`, advice, ExitCode.usage);
   }
   const [{ S3Store }, { parseS3Location }] = await Promise.all([
-    import("../../backup/s3-store.js"),
-    import("../../backup/s3-location.js"),
+    import("../../backup/s3-store.ts"),
+    import("../../backup/s3-location.ts"),
   ]);
   return new S3Store(parseS3Location(place, process.env));
 }

@@ -1,9 +1,9 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { momentText } from "../../backup/rounds/round.js";
-import { formatBytes } from "../../console/units.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import { note } from "../output/output.js";
+import { momentText } from "../../backup/rounds/round.ts";
+import { formatBytes } from "../../console/units.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import { note } from "../output/output.ts";
 
 const INTERVAL_MS = 5_000;
 const COLLECTION_BYTES = 2 * 1024 * 1024;

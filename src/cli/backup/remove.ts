@@ -1,10 +1,10 @@
-import { Repository } from "../../backup/repository.js";
-import { removeBackup } from "../../backup/repository-writer.js";
-import { unrecordedText } from "../../backup/room.js";
-import { confirmPlan } from "../confirm.js";
-import { note, print, printJson } from "../output/output.js";
-import { openStore } from "./open-store.js";
-import { describe, removalText } from "./report.js";
+import { Repository } from "../../backup/repository.ts";
+import { removeBackup } from "../../backup/repository-writer.ts";
+import { unrecordedText } from "../../backup/room.ts";
+import { confirmPlan } from "../confirm.ts";
+import { note, print, printJson } from "../output/output.ts";
+import { openStore } from "./open-store.ts";
+import { describe, removalText } from "./report.ts";
 
 export interface RemoveOptions {
   readonly id: number;

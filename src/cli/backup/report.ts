@@ -1,12 +1,12 @@
-import { flawOf, type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.js";
-import type { NewCluster } from "../../backup/new-cluster.js";
-import type { Removal } from "../../backup/repository-writer.js";
-import { momentText, type Round } from "../../backup/rounds/round.js";
-import { formatBytes } from "../../console/units.js";
-import { countOffsets, offsetsText } from "../../core/base/offset-ranges.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { isInternalTopic } from "../../core/metadata/coordinator-types.js";
-import { counted, note } from "../output/output.js";
+import { flawOf, type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.ts";
+import type { NewCluster } from "../../backup/new-cluster.ts";
+import type { Removal } from "../../backup/repository-writer.ts";
+import { momentText, type Round } from "../../backup/rounds/round.ts";
+import { formatBytes } from "../../console/units.ts";
+import { countOffsets, offsetsText } from "../../core/base/offset-ranges.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { isInternalTopic } from "../../core/metadata/coordinator-types.ts";
+import { counted, note } from "../output/output.ts";
 
 const MAX_NAMED_PARTITIONS = 10;
 

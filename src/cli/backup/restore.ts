@@ -1,18 +1,18 @@
-import { flawOf, type Manifest } from "../../admin/backup/manifest.js";
-import type { Backup } from "../../backup/backup.js";
-import { type Choice, incompleteMoment } from "../../backup/rounds/choice.js";
-import { momentText } from "../../backup/rounds/round.js";
-import type { Timeline } from "../../backup/rounds/timeline.js";
-import { formatDuration } from "../../console/units.js";
-import { Failure } from "../../runtime/failure.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import { withCommandPrefix } from "../invocation.js";
-import { note, print, printJson } from "../output/output.js";
-import { HOLD_SET } from "../retention/notices.js";
-import { type ReadOptions, timelineOf, withChosen } from "./chosen.js";
-import { otherNodesAdvice, otherNodesOptions, upCommand } from "./next-steps.js";
-import { clusterSummary, describe, incompleteText, promotedText, summaryOf, warnOfGaps } from "./report.js";
-import { chooseTarget, type TargetOptions } from "./target.js";
+import { flawOf, type Manifest } from "../../admin/backup/manifest.ts";
+import type { Backup } from "../../backup/backup.ts";
+import { type Choice, incompleteMoment } from "../../backup/rounds/choice.ts";
+import { momentText } from "../../backup/rounds/round.ts";
+import type { Timeline } from "../../backup/rounds/timeline.ts";
+import { formatDuration } from "../../console/units.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { note, print, printJson } from "../output/output.ts";
+import { HOLD_SET } from "../retention/notices.ts";
+import { type ReadOptions, timelineOf, withChosen } from "./chosen.ts";
+import { otherNodesAdvice, otherNodesOptions, upCommand } from "./next-steps.ts";
+import { clusterSummary, describe, incompleteText, promotedText, summaryOf, warnOfGaps } from "./report.ts";
+import { chooseTarget, type TargetOptions } from "./target.ts";
 
 /** Distance between --at and the moment that needs no mention, in ms. */
 const NEAR_MS = 10_000;

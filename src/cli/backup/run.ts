@@ -1,16 +1,16 @@
-import { LastMomentLost } from "../../backup/rounds/audit.js";
-import { momentText, type Round } from "../../backup/rounds/round.js";
-import { ROUND_PATIENCE_MS, runBackup } from "../../backup/rounds/run.js";
-import { PlaceGone } from "../../backup/store.js";
-import { Failure } from "../../runtime/failure.js";
-import { limitGarbage } from "../../runtime/process/garbage-limit.js";
-import { note, print, printJson } from "../output/output.js";
-import { type CommonOptions, withAdmin } from "../with-admin.js";
-import { NOMINAL_MEMORY_BYTES, untilSignal } from "./long-running.js";
-import { openStore } from "./open-store.js";
-import { progress } from "./progress.js";
-import { roundSummary, warnOfGaps } from "./report.js";
-import { chooseSource, type SourceOptions } from "./source.js";
+import { LastMomentLost } from "../../backup/rounds/audit.ts";
+import { momentText, type Round } from "../../backup/rounds/round.ts";
+import { ROUND_PATIENCE_MS, runBackup } from "../../backup/rounds/run.ts";
+import { PlaceGone } from "../../backup/store.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { limitGarbage } from "../../runtime/process/garbage-limit.ts";
+import { note, print, printJson } from "../output/output.ts";
+import { type CommonOptions, withAdmin } from "../with-admin.ts";
+import { NOMINAL_MEMORY_BYTES, untilSignal } from "./long-running.ts";
+import { openStore } from "./open-store.ts";
+import { progress } from "./progress.ts";
+import { roundSummary, warnOfGaps } from "./report.ts";
+import { chooseSource, type SourceOptions } from "./source.ts";
 
 export interface RunOptions extends CommonOptions, SourceOptions {
   readonly every: number;

@@ -1,7 +1,7 @@
-import type { Admin } from "../../admin/admin.js";
-import { type CutSource, Cutter } from "../../admin/backup/cut.js";
-import { printable } from "../output/damage-text.js";
-import { note } from "../output/output.js";
+import type { Admin } from "../../admin/admin.ts";
+import { type CutSource, Cutter } from "../../admin/backup/cut.ts";
+import { printable } from "../output/damage-text.ts";
+import { note } from "../output/output.ts";
 
 export interface SourceOptions {
   readonly newBrokers?: readonly number[];
@@ -14,7 +14,7 @@ export async function chooseSource(
   patienceMs?: number,
 ): Promise<CutSource> {
   if (newBrokers === undefined) return new Cutter(admin, patienceMs);
-  const { KafkaSource } = await import("../../admin/backup/kafka-source.js");
+  const { KafkaSource } = await import("../../admin/backup/kafka-source.ts");
   const onNote = (text: string): void => note(printable(text));
   const source = new KafkaSource(admin, newBrokers, { patienceMs, onNote });
   for (const text of await source.describe()) onNote(text);

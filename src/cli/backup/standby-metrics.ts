@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { parseBootstrapServers } from "../../admin/client/addresses.js";
-import type { NewCluster } from "../../backup/new-cluster.js";
-import type { MomentAge } from "../../backup/rounds/moment-age.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
+import { parseBootstrapServers } from "../../admin/client/addresses.ts";
+import type { NewCluster } from "../../backup/new-cluster.ts";
+import type { MomentAge } from "../../backup/rounds/moment-age.ts";
+import { Failure, messageOf } from "../../runtime/failure.ts";
 
 export interface StandbyState {
   /** Of the last complete moment. */

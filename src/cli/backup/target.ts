@@ -1,13 +1,13 @@
-import type { NewNode } from "../../backup/new-cluster.js";
-import type { Restored } from "../../backup/restore.js";
-import type { SavedCluster } from "../../backup/saved-cluster.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { InitialControllers } from "../../runtime/process/initial-voters.js";
-import type { ConfigOptions } from "../../runtime/process/properties-file.js";
-import { parseScramArguments } from "../../runtime/process/scram-arguments.js";
-import { StartFailure } from "../../runtime/process/start-failure.js";
-import { note } from "../output/output.js";
+import type { NewNode } from "../../backup/new-cluster.ts";
+import type { Restored } from "../../backup/restore.ts";
+import type { SavedCluster } from "../../backup/saved-cluster.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { InitialControllers } from "../../runtime/process/initial-voters.ts";
+import type { ConfigOptions } from "../../runtime/process/properties-file.ts";
+import { parseScramArguments } from "../../runtime/process/scram-arguments.ts";
+import { StartFailure } from "../../runtime/process/start-failure.ts";
+import { note } from "../output/output.ts";
 
 export interface TargetOptions extends ConfigOptions, InitialControllers {
   readonly dataDir?: string;
@@ -32,9 +32,9 @@ export async function chooseTarget(options: TargetOptions, action: string): Prom
     throw new Failure(`The ${action} has no target.`, advice, ExitCode.usage);
   }
   const [{ requireEmpty, restoreCluster, restoreNode }, { loadConfig }, { resolveInitialVoters }] = await Promise.all([
-    import("../../backup/restore.js"),
-    import("../../runtime/process/properties-file.js"),
-    import("../../runtime/process/initial-voters.js"),
+    import("../../backup/restore.ts"),
+    import("../../runtime/process/properties-file.ts"),
+    import("../../runtime/process/initial-voters.ts"),
   ]);
   if (dataDir !== undefined)
     return { node: null, check: () => requireEmpty([dataDir]), write: (saved) => restoreCluster(saved, dataDir) };

@@ -2,17 +2,17 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { constants } from "node:os";
 import { dirname } from "node:path";
 import type { Option } from "commander";
-import type { ChaosOptions } from "../../chaos/options.js";
-import type { ChaosReport, ScenarioName } from "../../chaos/report.js";
-import { chaos } from "../../chaos/run.js";
-import { HoldfastError } from "../../embedded/error.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { withCommandPrefix } from "../invocation.js";
-import { StopSignals } from "../launch/stop-signals.js";
-import { note, print, printJson } from "../output/output.js";
-import { junitXml } from "./junit.js";
-import { OPTIONS_FILE, readOptionsFile } from "./options-file.js";
-import { reportText } from "./report-text.js";
+import type { ChaosOptions } from "../../chaos/options.ts";
+import type { ChaosReport, ScenarioName } from "../../chaos/report.ts";
+import { chaos } from "../../chaos/run.ts";
+import { HoldfastError } from "../../embedded/error.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { StopSignals } from "../launch/stop-signals.ts";
+import { note, print, printJson } from "../output/output.ts";
+import { junitXml } from "./junit.ts";
+import { OPTIONS_FILE, readOptionsFile } from "./options-file.ts";
+import { reportText } from "./report-text.ts";
 
 export interface ChaosFlags extends Omit<ChaosOptions, "command"> {
   readonly command?: readonly string[];

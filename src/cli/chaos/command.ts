@@ -1,10 +1,10 @@
 import { Command, Option } from "commander";
-import { isTopicName, TOPIC_NAMES } from "../../admin/topics/topic-spec.js";
-import { FRAMEWORK_TITLES } from "../../chaos/options.js";
-import { SCENARIO_NAMES } from "../../chaos/report.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { jsonOption, nonEmpty, wholeNumber } from "../options.js";
-import type { ChaosFlags } from "./action.js";
+import { isTopicName, TOPIC_NAMES } from "../../admin/topics/topic-spec.ts";
+import { FRAMEWORK_TITLES } from "../../chaos/options.ts";
+import { SCENARIO_NAMES } from "../../chaos/report.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { jsonOption, nonEmpty, wholeNumber } from "../options.ts";
+import type { ChaosFlags } from "./action.ts";
 
 const HELP = `
 Scenarios: ${SCENARIO_NAMES.join(", ")}.
@@ -117,7 +117,7 @@ export function define(): Command {
     .passThroughOptions()
     .addHelpText("after", HELP)
     .action(async (words: string[], flags: ChaosFlags, { options }: Command) =>
-      (await import("./action.js")).runChaos(words, flags, options),
+      (await import("./action.ts")).runChaos(words, flags, options),
     );
 }
 

@@ -1,6 +1,6 @@
-import type { ChaosReport, ScenarioResult } from "../../chaos/report.js";
-import { escapeControls } from "../../core/base/control-characters.js";
-import { findingLines, outputLines, type Repeat } from "./report-text.js";
+import type { ChaosReport, ScenarioResult } from "../../chaos/report.ts";
+import { escapeControls } from "../../core/base/control-characters.ts";
+import { findingLines, outputLines, type Repeat } from "./report-text.ts";
 
 /** Returns the report as JUnit XML. An untested scenario or path is skipped, and an inconclusive one is an error. */
 export function junitXml(

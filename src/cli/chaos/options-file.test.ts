@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { define } from "./command.js";
-import { readOptionsFile } from "./options-file.js";
+import { define } from "./command.ts";
+import { readOptionsFile } from "./options-file.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-chaos-options-"));
 after(() => rmSync(folder, { recursive: true }));
@@ -15,7 +15,7 @@ function read(content: string | Buffer): Promise<Record<string, unknown>> {
 }
 
 test("the guide's file is read, also as Windows saves it", async () => {
-  const guide = readFileSync(new URL("../../../../docs/guide/chaos.md", import.meta.url), "utf8");
+  const guide = readFileSync(new URL("../../../docs/guide/chaos.md", import.meta.url), "utf8");
   const [, text] = /```json\n([^`]*)/.exec(guide) ?? [];
   for (const content of [text, Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le")]) {
     const { input, dependency, patience, junit, cwd } = await read(content);

@@ -4,12 +4,12 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Option } from "commander";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import { formatValue } from "../../embedded/error.js";
-import { isPlainObject } from "../../embedded/options.js";
-import { findRepeatedName } from "../../embedded/seed/repeated-names.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { parseJsonTree } from "../../schemas/json-tree.js";
+import { decodeTextFile } from "../../core/config/file-text.ts";
+import { formatValue } from "../../embedded/error.ts";
+import { isPlainObject } from "../../embedded/options.ts";
+import { findRepeatedName } from "../../embedded/seed/repeated-names.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { parseJsonTree } from "../../schemas/json-tree.ts";
 
 export const OPTIONS_FILE = "holdfast-chaos.json";
 

@@ -1,5 +1,5 @@
-import type { ChaosFinding, ChaosReport, ScenarioName, ScenarioResult } from "../../chaos/report.js";
-import { counted } from "../../core/base/text.js";
+import type { ChaosFinding, ChaosReport, ScenarioName, ScenarioResult } from "../../chaos/report.ts";
+import { counted } from "../../core/base/text.ts";
 
 /** Returns the command line that runs one scenario again. */
 export type Repeat = (name: ScenarioName) => string;

@@ -1,11 +1,11 @@
 import { Command } from "commander";
-import { OPERATIONS } from "../../admin/access/acl-operations.js";
-import { type Grant, presetGrants } from "../../admin/access/acl-presets.js";
-import type { Acl } from "../../admin/access/acls.js";
-import type { Admin } from "../../admin/admin.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { nonEmpty } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { OPERATIONS } from "../../admin/access/acl-operations.ts";
+import { type Grant, presetGrants } from "../../admin/access/acl-presets.ts";
+import type { Acl } from "../../admin/access/acls.ts";
+import type { Admin } from "../../admin/admin.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { nonEmpty } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface AclOptions extends CommonOptions {
   readonly topic?: string;
@@ -71,7 +71,7 @@ function parseOperation(value: string): string {
 async function list(options: AclOptions): Promise<void> {
   const filter = toFilter(options);
   await withAdmin(options, async (admin) => {
-    const { describeAcls } = await import("../../admin/access/acls.js");
+    const { describeAcls } = await import("../../admin/access/acls.ts");
     await show(await describeAcls(admin, filter), options);
   });
 }
@@ -89,7 +89,7 @@ async function create(options: AclOptions): Promise<void> {
     }),
   );
   await withAdmin(options, async (admin) => {
-    const { createAcl } = await import("../../admin/access/acls.js");
+    const { createAcl } = await import("../../admin/access/acls.ts");
     for (const acl of acls) await createAcl(admin, acl);
     await show(acls, options);
     await noteIneffective(admin, [options.principal ?? null]);
@@ -133,7 +133,7 @@ async function remove(options: AclOptions): Promise<void> {
   if (filter.resourceName === null && filter.principal === null)
     throw new Failure("This would delete every ACL.", "Specify a resource or a --principal.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
-    const { deleteAcls } = await import("../../admin/access/acls.js");
+    const { deleteAcls } = await import("../../admin/access/acls.ts");
     const deleted = await deleteAcls(admin, filter);
     await show(deleted, options);
     await noteIneffective(
@@ -145,14 +145,14 @@ async function remove(options: AclOptions): Promise<void> {
 
 async function noteIneffective(admin: Admin, principals: readonly (string | null)[]): Promise<void> {
   const [{ ineffectiveAclNotes }, { note }] = await Promise.all([
-    import("../../admin/access/configured-access.js"),
-    import("../output/output.js"),
+    import("../../admin/access/configured-access.ts"),
+    import("../output/output.ts"),
   ]);
   for (const text of await ineffectiveAclNotes(admin, principals)) note(text);
 }
 
 async function show(acls: readonly Acl[], options: AclOptions): Promise<void> {
-  const { print, printJson, table } = await import("../output/output.js");
+  const { print, printJson, table } = await import("../output/output.ts");
   if (options.json) return printJson(acls);
   if (acls.length === 0) return;
   const rows = acls.map((each) => [

@@ -1,10 +1,10 @@
 import { Command } from "commander";
-import { onCluster } from "../../admin/access/rights.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { wholeNumber } from "../options.js";
-import type * as Actions from "../reassignments/broker-actions.js";
-import { throttleOption } from "../reassignments/throttle-option.js";
-import { addCommonOptions, withAdmin } from "../with-admin.js";
+import { onCluster } from "../../admin/access/rights.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { wholeNumber } from "../options.ts";
+import type * as Actions from "../reassignments/broker-actions.ts";
+import { throttleOption } from "../reassignments/throttle-option.ts";
+import { addCommonOptions, withAdmin } from "../with-admin.ts";
 
 type Options = Actions.BrokerOptions;
 
@@ -57,7 +57,7 @@ function rejectWithCancel({ cancel, throttle }: Options, flag: string, isGiven =
 }
 
 async function run(action: keyof typeof Actions, options: Options, id = -1): Promise<void> {
-  const actions = await import("../reassignments/broker-actions.js");
+  const actions = await import("../reassignments/broker-actions.ts");
   const isReading = action === "list" || (action === "moves" && !options.cancel) || options.dryRun;
   await withAdmin(options, (admin) => actions[action](admin, options, id), isReading ? [] : [onCluster("alter")]);
 }

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 export function define(): Command {
   return new Command("completion")
@@ -28,7 +28,7 @@ interface Words {
 
 /** Collects the completion candidates from the command definitions. */
 async function collectWords(): Promise<Words> {
-  const { COMMANDS } = await import("../commands.js");
+  const { COMMANDS } = await import("../commands.ts");
   const wordsByCommand: [string, string][] = [];
   for (const [name, load] of Object.entries(COMMANDS)) {
     const command = name === "completion" ? null : (await load()).define();

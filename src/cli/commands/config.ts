@@ -1,8 +1,8 @@
 import { Command } from "commander";
-import type { ConfigChange, ConfigReport, Resource } from "../../admin/configs.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { assignment, each, nonEmpty, nonEmptyName } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import type { ConfigChange, ConfigReport, Resource } from "../../admin/configs.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { assignment, each, nonEmpty, nonEmptyName } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 const RESOURCES = `
 Resources with configs: topic/NAME, broker/ID, broker (the defaults of all brokers), group/NAME, broker-logger/ID, client-metrics/NAME.`;
@@ -67,8 +67,8 @@ Examples:
 
 async function list(options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { listConfigResources } = await import("../../admin/configs.js");
-    const { print, printJson } = await import("../output/output.js");
+    const { listConfigResources } = await import("../../admin/configs.ts");
+    const { print, printJson } = await import("../output/output.ts");
     const resources = await listConfigResources(admin);
     if (options.json) printJson(resources);
     else for (const { type, name } of resources) print(name === "" ? type : `${type}/${name}`);
@@ -85,10 +85,10 @@ function isSet({ source }: ConfigReport, resource: Resource): boolean {
 }
 
 async function describe(text: string, options: CommonOptions & { readonly all?: boolean }): Promise<void> {
-  const { parseResource, describeConfigs } = await import("../../admin/configs.js");
+  const { parseResource, describeConfigs } = await import("../../admin/configs.ts");
   const resource = parseResource(text);
   await withAdmin(options, async (admin) => {
-    const { print, printJson, table } = await import("../output/output.js");
+    const { print, printJson, table } = await import("../output/output.ts");
     const configs = await describeConfigs(admin, resource);
     const selected = options.all ? configs : configs.filter((each) => isSet(each, resource));
     if (options.json) printJson(selected);
@@ -110,7 +110,7 @@ async function alter(
   deleted: readonly string[],
   options: AlterOptions,
 ): Promise<void> {
-  const { parseResource } = await import("../../admin/configs.js");
+  const { parseResource } = await import("../../admin/configs.ts");
   await alterResource(parseResource(text), words, deleted, options);
 }
 
@@ -125,24 +125,24 @@ export async function alterResource(
   options: AlterOptions,
 ): Promise<void> {
   const [{ alterConfigs }, { unknownListenerWarnings }] = await Promise.all([
-    import("../../admin/configs.js"),
-    import("../../admin/unknown-listeners.js"),
+    import("../../admin/configs.ts"),
+    import("../../admin/unknown-listeners.ts"),
   ]);
   const changes = await configChanges(words, deleted);
   if (changes.length === 0) throw new Failure("Nothing to alter.", "Use NAME=VALUE, or --delete NAME.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
-    const { note, print, printJson } = await import("../output/output.js");
+    const { note, print, printJson } = await import("../output/output.ts");
     const changed = resource.type === "broker" ? await withoutSecrets(changes) : changes;
     if (options.dryRun === true) {
-      const { previewConfigChange } = await import("../../admin/retention/change-preview.js");
-      const { previewLines } = await import("../../console/retention-text.js");
+      const { previewConfigChange } = await import("../../admin/retention/change-preview.ts");
+      const { previewLines } = await import("../../console/retention-text.ts");
       const preview = await previewConfigChange(admin, resource, changes);
       if (options.json)
         return printJson({ type: resource.type, name: resource.name, changed, dryRun: true, ...preview });
       for (const line of previewLines(preview)) print(line);
       return note("Nothing was changed (--dry-run).");
     }
-    const { confirmConfigChange } = await import("../retention/confirm-change.js");
+    const { confirmConfigChange } = await import("../retention/confirm-change.ts");
     await confirmConfigChange(admin, resource, changes, options);
     await alterConfigs(admin, resource, changes);
     for (const warning of await unknownListenerWarnings(admin, resource, changes)) note(warning);
@@ -156,7 +156,7 @@ export async function alterResource(
  * in `deleted`.
  */
 export async function configChanges(words: readonly string[], deleted: readonly string[]): Promise<ConfigChange[]> {
-  const { parseAssignments } = await import("../../admin/topics/assignments.js");
+  const { parseAssignments } = await import("../../admin/topics/assignments.ts");
   const changes: ConfigChange[] = Object.entries(parseAssignments(words, "")).map(([name, value]) => ({
     name,
     value: value === "" ? null : value,
@@ -172,8 +172,8 @@ export async function configChanges(words: readonly string[], deleted: readonly 
 /** Hides secret values. As for a broker, an unknown config is secret, because it may be a plugin's password. */
 async function withoutSecrets(changes: readonly ConfigChange[]): Promise<ConfigChange[]> {
   const [{ brokerDefinitions, dynamicOnlyDefinitions }, { baseConfigName }] = await Promise.all([
-    import("../../core/config/catalogue.js"),
-    import("../../core/config/synonyms.js"),
+    import("../../core/config/catalogue.ts"),
+    import("../../core/config/synonyms.ts"),
   ]);
   return changes.map(({ name, value }) => {
     const base = baseConfigName(name) ?? name;

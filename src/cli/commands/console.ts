@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import { Command, Option } from "commander";
-import { NotAcceptedFailure } from "../../admin/client/connection-advice.js";
-import { consoleRegistry } from "../../admin/registry/own-registry.js";
-import type { NamedCluster } from "../../console/server/serve.js";
-import { NoResponseFailure } from "../../runtime/failure.js";
-import { type AccessOptions, accessOptions, consoleAccess } from "../launch/console-access.js";
+import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
+import { consoleRegistry } from "../../admin/registry/own-registry.ts";
+import type { NamedCluster } from "../../console/server/serve.ts";
+import { NoResponseFailure } from "../../runtime/failure.ts";
+import { type AccessOptions, accessOptions, consoleAccess } from "../launch/console-access.ts";
 import {
   addresses,
   type ClusterChoice,
@@ -13,8 +13,8 @@ import {
   nonEmpty,
   schemaRegistryOption,
   wholeNumber,
-} from "../options.js";
-import { note } from "../output/output.js";
+} from "../options.ts";
+import { note } from "../output/output.ts";
 
 interface ConsoleCommandOptions extends ClusterChoice, AccessOptions {
   readonly port: number;
@@ -82,8 +82,8 @@ Examples:
   for (const option of [...accessOptions(), ...clusterOptions()]) command.addOption(option);
   return command.action(async (options: ConsoleCommandOptions) => {
     const [{ serveConsoleForClusters }, output] = await Promise.all([
-      import("../../console/server/serve.js"),
-      import("../output/output.js"),
+      import("../../console/server/serve.ts"),
+      import("../output/output.ts"),
     ]);
     const access = consoleAccess(options, output);
     const clusters =
@@ -91,7 +91,7 @@ Examples:
     const { host, port, readOnly = false } = options;
     const served = clusters.map((each) => ({ ...each, discoversEvents: true, ...(readOnly && { readOnly }) }));
     const server = await serveConsoleForClusters(served, host, port, access);
-    if (access.signIn) (await import("../../runtime/process/garbage-limit.js")).limitGarbage(TEAM_MEMORY_BYTES);
+    if (access.signIn) (await import("../../runtime/process/garbage-limit.ts")).limitGarbage(TEAM_MEMORY_BYTES);
     output.print(`Console ${server.url}`);
     await new Promise<void>((stop) => {
       for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => stop());
@@ -103,10 +103,10 @@ Examples:
 /** Returns the cluster selected by the options. Throws a `Failure` if the brokers reject the console. */
 async function singleCluster(options: ConsoleCommandOptions): Promise<NamedCluster> {
   const [{ Admin }, { chosenAccess }, { brokerListeners }, { chosenRegistry }] = await Promise.all([
-    import("../../admin/admin.js"),
-    import("../which-cluster.js"),
-    import("../launch/broker-listeners.js"),
-    import("../which-registry.js"),
+    import("../../admin/admin.ts"),
+    import("../which-cluster.ts"),
+    import("../launch/broker-listeners.ts"),
+    import("../which-registry.ts"),
   ]);
   const { bootstrapServers, runtime } = await chosenAccess(options);
   try {
@@ -128,6 +128,6 @@ async function singleCluster(options: ConsoleCommandOptions): Promise<NamedClust
  * unreachable cluster on that cluster's pages.
  */
 async function loadClusters(path: string): Promise<NamedCluster[]> {
-  const { clustersFromFile } = await import("../console-clusters.js");
+  const { clustersFromFile } = await import("../console-clusters.ts");
   return clustersFromFile(path);
 }

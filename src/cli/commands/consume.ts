@@ -1,25 +1,25 @@
 import { Command, Option } from "commander";
-import { onTopic } from "../../admin/access/rights.js";
-import type { Admin } from "../../admin/admin.js";
-import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
-import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.js";
-import type { RecordSource } from "../../admin/records/record-source.js";
-import { RecordDecoder } from "../../admin/registry/record-decoder.js";
-import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.js";
-import { counted } from "../../core/base/text.js";
-import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
-import { ExitCode, Failure, NoResponseFailure } from "../../runtime/failure.js";
-import type { MatchOptions } from "../consume-matches.js";
-import { addFilterOptions, filterOf } from "../filter-options.js";
-import { KEY_FORMATS } from "../input/number-keys.js";
-import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../options.js";
-import { stopOnClosedPipe } from "../output/closed-pipe.js";
-import { GapNotes } from "../output/gap-notes.js";
-import { note, printBytes } from "../output/output.js";
-import { keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.js";
-import { formatOption, readerFor, withReaders } from "../part-decoder.js";
-import type { RegistryChoice } from "../which-registry.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { onTopic } from "../../admin/access/rights.ts";
+import type { Admin } from "../../admin/admin.ts";
+import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.ts";
+import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.ts";
+import type { RecordSource } from "../../admin/records/record-source.ts";
+import { RecordDecoder } from "../../admin/registry/record-decoder.ts";
+import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.ts";
+import { counted } from "../../core/base/text.ts";
+import { ASSIGNORS, type Assignor } from "../../core/client/assignors.ts";
+import { ExitCode, Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import type { MatchOptions } from "../consume-matches.ts";
+import { addFilterOptions, filterOf } from "../filter-options.ts";
+import { KEY_FORMATS } from "../input/number-keys.ts";
+import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../options.ts";
+import { stopOnClosedPipe } from "../output/closed-pipe.ts";
+import { GapNotes } from "../output/gap-notes.ts";
+import { note, printBytes } from "../output/output.ts";
+import { keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.ts";
+import { formatOption, readerFor, withReaders } from "../part-decoder.ts";
+import type { RegistryChoice } from "../which-registry.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 /** Time for which failed requests to the registry are retried, in ms. */
 const REGISTRY_PATIENCE_MS = 5_000;
@@ -168,7 +168,7 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
         onGap: (partition, range) => gaps.add(partition, range),
         prepare: decoder?.prepare,
       };
-      const { ReplicaReads } = await import("../../admin/records/replica-reads.js");
+      const { ReplicaReads } = await import("../../admin/records/replica-reads.ts");
       const chosen = partitions.length === 0 ? null : partitions;
       const source = new ReplicaReads(admin, topic, { partitions: chosen, waits: true, onNote: note });
       if (hasFilter(filter)) await readMatches(source, topic, options, { filter, decoder }, output);
@@ -184,7 +184,7 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
 }
 
 async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null> {
-  const access = await (await import("../which-registry.js")).patientRegistry(options);
+  const access = await (await import("../which-registry.ts")).patientRegistry(options);
   if (access === undefined) return null;
   const { json, keySeparator, key, contains, where = [] } = options;
   const searchesKeys = (key ?? contains) !== undefined || where.some((each) => each.includes("key"));
@@ -238,8 +238,8 @@ async function read(
   { show, onGap, prepare }: Output,
 ): Promise<void> {
   const [{ RecordReader }, { recordPorts }] = await Promise.all([
-    import("../../admin/records/record-reader.js"),
-    import("../../admin/client/record-ports.js"),
+    import("../../admin/records/record-reader.ts"),
+    import("../../admin/client/record-ports.ts"),
   ]);
   if (!fromBeginning && !follow && offset === undefined && process.stderr.isTTY)
     note("Waiting for new records. To read the existing ones, add --from-beginning.");
@@ -263,7 +263,7 @@ async function readMatches(
   search: Pick<MatchOptions, "filter" | "decoder">,
   { show, onGap }: Output,
 ): Promise<void> {
-  const { consumeMatches } = await import("../consume-matches.js");
+  const { consumeMatches } = await import("../consume-matches.ts");
   const existing = last ?? (fromBeginning || (offset ?? since ?? until) !== undefined ? "all" : "none");
   const range = {
     partitions: partition.length === 0 ? null : partition,
@@ -282,9 +282,9 @@ async function readNewest(
   { show, onGap, prepare }: Output,
 ): Promise<void> {
   const [{ newestRecords }, { RecordReader }, { recordPorts }] = await Promise.all([
-    import("../../admin/records/newest-records.js"),
-    import("../../admin/records/record-reader.js"),
-    import("../../admin/client/record-ports.js"),
+    import("../../admin/records/newest-records.ts"),
+    import("../../admin/records/record-reader.ts"),
+    import("../../admin/client/record-ports.ts"),
   ]);
   const ports = await recordPorts();
   const partitions = partition.length === 0 ? null : partition;
@@ -307,9 +307,9 @@ async function readAsGroup(
   { show, onGap, prepare }: Output,
 ): Promise<void> {
   const [{ GroupReader }, { recordPorts }, { requireTopicRight }] = await Promise.all([
-    import("../../admin/groups/group-reader.js"),
-    import("../../admin/client/record-ports.js"),
-    import("../../admin/access/topic-rights.js"),
+    import("../../admin/groups/group-reader.ts"),
+    import("../../admin/client/record-ports.ts"),
+    import("../../admin/access/topic-rights.ts"),
   ]);
   // A member that may not read would take partitions from the others until its session timed out.
   await requireTopicRight(admin, "read", topic);
@@ -340,7 +340,7 @@ async function readAsGroup(
 
 /** A share group rejects other members as if their assignors did not fit. */
 async function rejectShareGroup(admin: Admin, group: string): Promise<void> {
-  const { describeGroupWithoutLags } = await import("../../admin/groups/group-description.js");
+  const { describeGroupWithoutLags } = await import("../../admin/groups/group-description.ts");
   const found = await describeGroupWithoutLags(admin, group).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
   });
@@ -355,9 +355,9 @@ async function readShared(
   { show, prepare }: Output,
 ): Promise<void> {
   const [{ ShareReader }, { recordPorts }, { requireTopicRight }, { randomUUID }] = await Promise.all([
-    import("../../admin/groups/share-reader.js"),
-    import("../../admin/client/record-ports.js"),
-    import("../../admin/access/topic-rights.js"),
+    import("../../admin/groups/share-reader.ts"),
+    import("../../admin/client/record-ports.ts"),
+    import("../../admin/access/topic-rights.ts"),
     import("node:crypto"),
   ]);
   await requireTopicRight(admin, "read", topic);

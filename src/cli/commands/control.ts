@@ -18,8 +18,8 @@ The end of the input stops all clusters. docs/guide/control.md lists the methods
 }
 
 async function serve(): Promise<void> {
-  const { ControlSession } = await import("../../embedded/control/session.js");
-  const { forwardClientWarnings } = await import("../../embedded/lifecycle/client-warnings.js");
+  const { ControlSession } = await import("../../embedded/control/session.ts");
+  const { forwardClientWarnings } = await import("../../embedded/lifecycle/client-warnings.ts");
   const { stdin, stdout, stderr } = process;
   forwardClientWarnings((line) => stderr.write(line));
   const session = new ControlSession((line) => stdout.write(`${line}\n`));

@@ -1,9 +1,9 @@
 import { Command, Option } from "commander";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { withCommandPrefix } from "../invocation.js";
-import { assignment, type ClusterChoice, each, nonEmpty } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
-import { addIgnoreVariables } from "./serve.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { assignment, type ClusterChoice, each, nonEmpty } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
+import { addIgnoreVariables } from "./serve.ts";
 
 interface Finding {
   readonly what: string;
@@ -48,7 +48,7 @@ export function define(): Command {
       if (options.set.length > 0 && !isNode)
         throw new Failure(`--set ${options.set[0]} needs --config or --container.`, "", ExitCode.usage);
       if (isNode || options.fromKafka) return checkMove(options, isNode);
-      const { print, printJson } = await import("../output/output.js");
+      const { print, printJson } = await import("../output/output.ts");
       const findings = [...(await examine()), ...(await examineCluster(options))];
       if (options.json) printJson(findings);
       else for (const { what, ok, detail } of findings) print(`${ok ? "ok  " : "no  "}${what}: ${detail}`);
@@ -57,10 +57,10 @@ export function define(): Command {
 }
 
 async function checkMove(options: DoctorOptions, isNode: boolean): Promise<void> {
-  const { printVerdict } = await import("../doctor/verdict.js");
+  const { printVerdict } = await import("../doctor/verdict.ts");
   const findings = isNode
-    ? await (await import("../doctor/node-files.js")).checkNodeFiles(options)
-    : await withAdmin(options, (await import("../doctor/running-kafka.js")).checkRunningKafka);
+    ? await (await import("../doctor/node-files.ts")).checkNodeFiles(options)
+    : await withAdmin(options, (await import("../doctor/running-kafka.ts")).checkRunningKafka);
   if (!printVerdict(findings, options.json === true)) process.exitCode = ExitCode.failure;
 }
 
@@ -71,10 +71,10 @@ async function examine(): Promise<Finding[]> {
     await Promise.all([
       import("node:fs"),
       import("node:os"),
-      import("../../cluster/engines/kafka.js"),
-      import("../../runtime/failure.js"),
-      import("../../cluster/runtime-directory.js"),
-      import("../../runtime/disk/open-file-limit.js"),
+      import("../../cluster/engines/kafka.ts"),
+      import("../../runtime/failure.ts"),
+      import("../../cluster/runtime-directory.ts"),
+      import("../../runtime/disk/open-file-limit.ts"),
     ]);
   const findings: Finding[] = [{ what: "Node", ok: true, detail: process.versions.node }];
   try {
@@ -110,8 +110,8 @@ const OWN_LINES: readonly string[] = ["not-durable", "disk-full", "retention-hel
 
 /** Checks the cluster that other commands would use, if there is one. */
 async function examineCluster(choice: ClusterChoice): Promise<Finding[]> {
-  const { clusterStatus } = await import("../../admin/status.js");
-  const { printable } = await import("../output/damage-text.js");
+  const { clusterStatus } = await import("../../admin/status.ts");
+  const { printable } = await import("../output/damage-text.ts");
   try {
     const { ackAfter, findings, health, healthy, missingRights } = await withAdmin(choice, clusterStatus);
     const check = (what: string, causes: readonly string[], fine: string): Finding => {
@@ -145,8 +145,8 @@ async function examineCluster(choice: ClusterChoice): Promise<Finding[]> {
 
 async function checkPorts(): Promise<Finding> {
   const [{ choosePorts }, { runningClusters }] = await Promise.all([
-    import("../../cluster/port-plan.js"),
-    import("../../cluster/runtime-directory.js"),
+    import("../../cluster/port-plan.ts"),
+    import("../../cluster/runtime-directory.ts"),
   ]);
   const { conflictingPort, consoleMovedFrom, ports } = await choosePorts({
     brokers: 3,

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { type ClusterChoice, clusterOptions, jsonOption } from "../options.js";
+import { type ClusterChoice, clusterOptions, jsonOption } from "../options.ts";
 
 export function define(): Command {
   const command = new Command("env")
@@ -7,8 +7,8 @@ export function define(): Command {
     .addHelpText("after", '\nExample:\n  eval "$(holdfast env)" && node my-consumer.js');
   for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
   return command.action(async (options: ClusterChoice & { json?: boolean }) => {
-    const { chosenBootstrapServers } = await import("../which-cluster.js");
-    const { print, printJson } = await import("../output/output.js");
+    const { chosenBootstrapServers } = await import("../which-cluster.ts");
+    const { print, printJson } = await import("../output/output.ts");
     const servers = await chosenBootstrapServers(options);
     if (options.json) printJson({ KAFKA_BROKERS: servers });
     else print(`export KAFKA_BROKERS=${servers}`);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatEvent } from "./events.js";
+import { formatEvent } from "./events.ts";
 
 test("an event is printed as one line with broker, kind, partition, details and reason", () => {
   const isr = { broker: 1, kind: "isr", tNs: 5, topic: "orders", partition: 0, epoch: 2, leader: 1, isr: [1, 2] };

@@ -1,11 +1,11 @@
 import { Command } from "commander";
-import type { StreamedEvent } from "../../admin/event-source.js";
-import { EVENT_KINDS } from "../../core/base/events.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { brokerListeners } from "../launch/broker-listeners.js";
-import { addresses, each, nonEmpty, wholeNumber } from "../options.js";
-import { print } from "../output/output.js";
-import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+import type { StreamedEvent } from "../../admin/event-source.ts";
+import { EVENT_KINDS } from "../../core/base/events.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { brokerListeners } from "../launch/broker-listeners.ts";
+import { addresses, each, nonEmpty, wholeNumber } from "../options.ts";
+import { print } from "../output/output.ts";
+import { addCommonOptions, type CommonOptions } from "../with-admin.ts";
 
 interface EventsOptions extends CommonOptions {
   readonly http?: string;
@@ -65,8 +65,8 @@ function parseKind(kind: string): string {
 
 async function run(options: EventsOptions): Promise<void> {
   const [{ EventSource }, { note }] = await Promise.all([
-    import("../../admin/event-source.js"),
-    import("../output/output.js"),
+    import("../../admin/event-source.ts"),
+    import("../output/output.ts"),
   ]);
   const printer = new Printer(options);
   const sources = (await brokerListeners(options)).map(

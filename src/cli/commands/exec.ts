@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
-import { each, nonEmpty, wholeNumber } from "../options.js";
-import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.js";
+import { each, nonEmpty, wholeNumber } from "../options.ts";
+import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.ts";
 
 export interface ExecOptions extends UpOptions {
   readonly compose: readonly string[];
@@ -42,7 +42,7 @@ Examples:
 The command can run any other holdfast command, because holdfast is on its PATH. Those commands find this cluster through KAFKA_BROKERS.`,
     )
     .action(async (words: string[], options: ExecOptions, command: Command) => {
-      const { runExec } = await import("../launch/exec-run.js");
+      const { runExec } = await import("../launch/exec-run.ts");
       await runExec(words, options, explicitOptionChecker(command));
     });
 }

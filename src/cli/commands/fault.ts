@@ -1,11 +1,11 @@
 import { Command } from "commander";
-import { DAMAGES, type Damage } from "../../cluster/faults/corruption.js";
-import type { ControlRequest, FaultVerb } from "../../cluster/faults/faults.js";
-import { METADATA_TOPIC } from "../../core/storage/files/file-names.js";
-import { DISK_OPERATIONS, type DiskOperation } from "../../core/storage/files/forwarding-disk.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
-import { requestFaultCommands } from "../request-fault.js";
+import { DAMAGES, type Damage } from "../../cluster/faults/corruption.ts";
+import type { ControlRequest, FaultVerb } from "../../cluster/faults/faults.ts";
+import { METADATA_TOPIC } from "../../core/storage/files/file-names.ts";
+import { DISK_OPERATIONS, type DiskOperation } from "../../core/storage/files/forwarding-disk.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.ts";
+import { requestFaultCommands } from "../request-fault.ts";
 
 const DESCRIPTIONS: Record<FaultVerb, string> = {
   kill: "SIGKILL: the process exits immediately",
@@ -196,8 +196,8 @@ async function kill(broker: string | undefined, options: Options): Promise<void>
 
 async function coordinatorFor(transactionalId: string, options: Options): Promise<number> {
   const [{ coordinatorOf }, { chosenCluster, connectToChosen }] = await Promise.all([
-    import("../../admin/groups/groups.js"),
-    import("../which-cluster.js"),
+    import("../../admin/groups/groups.ts"),
+    import("../which-cluster.ts"),
   ]);
   const admin = await connectToChosen({ ...options, bootstrapServer: (await chosenCluster(options)).bootstrapServers });
   try {
@@ -209,10 +209,10 @@ async function coordinatorFor(transactionalId: string, options: Options): Promis
 
 async function run(request: ControlRequest, options: Options): Promise<void> {
   const [{ sendControl }, { chosenCluster }, { print, printJson }, { processLine }] = await Promise.all([
-    import("../../cluster/control.js"),
-    import("../which-cluster.js"),
-    import("../output/output.js"),
-    import("../launch/process-line.js"),
+    import("../../cluster/control.ts"),
+    import("../which-cluster.ts"),
+    import("../output/output.ts"),
+    import("../launch/process-line.ts"),
   ]);
   const cluster = await chosenCluster(options);
   const processes = await sendControl(cluster.controlSocket, request);
@@ -238,8 +238,8 @@ const LISTEN_LIMIT_MS = 10_000;
 /** Waits until a broker accepts connections. Returns false on timeout. */
 async function waitUntilListening({ host, port }: { host: string; port: number }): Promise<boolean> {
   const [{ acceptsConnections }, { pause }] = await Promise.all([
-    import("../../cluster/port-plan.js"),
-    import("../../admin/readiness.js"),
+    import("../../cluster/port-plan.ts"),
+    import("../../admin/readiness.ts"),
   ]);
   for (const deadline = Date.now() + LISTEN_LIMIT_MS; Date.now() < deadline; await pause(20))
     if (await acceptsConnections(host, port, Math.max(1, deadline - Date.now()))) return true;

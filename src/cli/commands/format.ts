@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { assignment, each, nonEmpty } from "../options.js";
+import { assignment, each, nonEmpty } from "../options.ts";
 
 export interface FormatOptions {
   readonly config?: string;
@@ -52,7 +52,7 @@ export function define(): Command {
       "\nExample:\n  holdfast format --config server.properties --cluster-id MkU3OEVBNTcwNTJENDM2Qg\n\nThe quorum is dynamic if controller.quorum.bootstrap.servers is set and controller.quorum.voters is not. A controller of such a\nquorum needs one of --standalone, --initial-controllers and --no-initial-controllers.",
     )
     .action(async (options: FormatOptions) => {
-      const { format } = await import("../../runtime/process/format-command.js");
+      const { format } = await import("../../runtime/process/format-command.ts");
       await format(options);
     });
 }

@@ -1,14 +1,14 @@
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
-import { onGroup, onTopic } from "../../admin/access/rights.js";
-import type { Admin } from "../../admin/admin.js";
-import type { Reset, ResetTarget } from "../../admin/groups/groups.js";
-import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { formatTime, timeParser } from "../instant.js";
-import { assignment, each, integer, nonEmpty, nonEmptyName } from "../options.js";
-import { addPrune } from "../prune/command.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { onGroup, onTopic } from "../../admin/access/rights.ts";
+import type { Admin } from "../../admin/admin.ts";
+import type { Reset, ResetTarget } from "../../admin/groups/groups.ts";
+import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { formatTime, timeParser } from "../instant.ts";
+import { assignment, each, integer, nonEmpty, nonEmptyName } from "../options.ts";
+import { addPrune } from "../prune/command.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface ResetOptions extends CommonOptions {
   readonly topic: string[];
@@ -121,17 +121,17 @@ Examples:
 }
 
 async function list(options: CommonOptions): Promise<void> {
-  const { printGroups } = await import("../output/group-list.js");
+  const { printGroups } = await import("../output/group-list.ts");
   await withAdmin(options, (admin) => printGroups(admin, options.json === true));
 }
 
 async function describe(names: readonly string[], options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ describeGroup }, { findRebalance }, { groupText }, { print, printJson }, ports] = await Promise.all([
-      import("../../admin/groups/group-description.js"),
-      import("../../admin/groups/group-rebalance.js"),
-      import("../output/group-text.js"),
-      import("../output/output.js"),
+      import("../../admin/groups/group-description.ts"),
+      import("../../admin/groups/group-rebalance.ts"),
+      import("../output/group-text.ts"),
+      import("../output/output.ts"),
       admin.runtime.recordPorts(),
     ]);
     const groups = [];
@@ -169,7 +169,7 @@ async function resetOffsets(name: string, options: ResetOptions, target: Target,
     options,
     async (admin) => {
       const [{ commitOffsets, groupNotEmptyFailure }, { note, print, printJson, table }] = await loadModules();
-      const { describeIfExists } = await import("../../admin/lookups.js");
+      const { describeIfExists } = await import("../../admin/lookups.ts");
       const existing = await describeIfExists(admin, name);
       if (existing !== null && existing.members.length > 0) throw groupNotEmptyFailure(name);
       if (target.kind === "time") note(`Target time: ${formatTime(target.ms)}.`);
@@ -194,7 +194,7 @@ async function resetOffsets(name: string, options: ResetOptions, target: Target,
 
 async function plan(admin: Admin, name: string, options: ResetOptions, target: Target): Promise<Reset[]> {
   const [{ planReset }, { note }] = await loadModules();
-  const { describeClamped, exportOffsets, planImport } = await import("../../admin/groups/saved-offsets.js");
+  const { describeClamped, exportOffsets, planImport } = await import("../../admin/groups/saved-offsets.ts");
   if (target.kind !== "file" && target.kind !== "group") {
     const resets = await planReset(admin, name, chosenTopics(options), target);
     if (target.kind === "offset")
@@ -209,8 +209,8 @@ async function plan(admin: Admin, name: string, options: ResetOptions, target: T
 }
 
 async function printOffsets(name: string, options: ResetOptions): Promise<void> {
-  const { exportOffsets } = await import("../../admin/groups/saved-offsets.js");
-  const { note, print, printJson } = await import("../output/output.js");
+  const { exportOffsets } = await import("../../admin/groups/saved-offsets.ts");
+  const { note, print, printJson } = await import("../output/output.ts");
   const offsets = await withAdmin(options, (admin) => exportOffsets(admin, name, chosenTopics(options), note));
   if (options.json) printJson(offsets);
   else print(formatOffsets(offsets).trimEnd());
@@ -218,14 +218,14 @@ async function printOffsets(name: string, options: ResetOptions): Promise<void> 
 
 async function readOffsets(path: string, group: string): Promise<SavedOffset[]> {
   const { buffer } = await import("node:stream/consumers");
-  const { decodeTextFile } = await import("../../core/config/file-text.js");
+  const { decodeTextFile } = await import("../../core/config/file-text.ts");
   const text = await (path === "-" ? buffer(process.stdin) : readFile(path))
     .then(decodeTextFile)
     .catch((error: unknown) => {
       throw new Failure(`--from-file ${path} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
     });
-  const { parseOffsets } = await import("../../admin/groups/offsets-reader.js");
-  const { note } = await import("../output/output.js");
+  const { parseOffsets } = await import("../../admin/groups/offsets-reader.ts");
+  const { note } = await import("../output/output.ts");
   return parseOffsets(text, group, `--from-file ${path}`, note);
 }
 
@@ -234,7 +234,7 @@ function chosenTopics({ topic }: ResetOptions): ReturnType<typeof parseTopicAndP
 }
 
 async function alter(name: string, words: readonly string[], options: CommonOptions): Promise<void> {
-  const { alterResource } = await import("./config.js");
+  const { alterResource } = await import("./config.ts");
   await alterResource({ type: "group", name }, words, [], options);
 }
 
@@ -257,7 +257,7 @@ async function remove(names: readonly string[], options: CommonOptions & { reado
 }
 
 function loadModules() {
-  return Promise.all([import("../../admin/groups/groups.js"), import("../output/output.js")]);
+  return Promise.all([import("../../admin/groups/groups.ts"), import("../output/output.ts")]);
 }
 
 async function toResetTarget(group: string, options: ResetOptions): Promise<Target> {

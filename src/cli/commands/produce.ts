@@ -1,11 +1,11 @@
 import { Command, Option } from "commander";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { CellOptions } from "../input/csv-fields.js";
-import { DECIMAL_MARKS } from "../input/csv-numbers.js";
-import { DATE_SYSTEMS } from "../input/csv-serials.js";
-import { DATE_ORDERS } from "../input/csv-times.js";
-import type { InputFormat } from "../input/input-encoding.js";
-import { KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { CellOptions } from "../input/csv-fields.ts";
+import { DECIMAL_MARKS } from "../input/csv-numbers.ts";
+import { DATE_SYSTEMS } from "../input/csv-serials.ts";
+import { DATE_ORDERS } from "../input/csv-times.ts";
+import type { InputFormat } from "../input/input-encoding.ts";
+import { KEY_FORMATS, type KeyFormat } from "../input/number-keys.ts";
 import {
   assignment,
   each,
@@ -15,9 +15,9 @@ import {
   separator,
   topicName,
   wholeNumber,
-} from "../options.js";
-import type { RegistryChoice } from "../which-registry.js";
-import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+} from "../options.ts";
+import type { RegistryChoice } from "../which-registry.ts";
+import { addCommonOptions, type CommonOptions } from "../with-admin.ts";
 
 export interface ProduceOptions extends CommonOptions, RegistryChoice, CellOptions {
   readonly schema?: string;
@@ -156,7 +156,7 @@ Examples:
     )
     .action(async (topic: string, values: string[], options: ProduceOptions) => {
       checkCombinations(values, options);
-      const { produce } = await import("../input/produce-run.js");
+      const { produce } = await import("../input/produce-run.ts");
       await produce(topic, values, options);
     });
 }

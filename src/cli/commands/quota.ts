@@ -1,9 +1,9 @@
 import { isIP } from "node:net";
 import { Command } from "commander";
-import type { QuotaChange, QuotaClient } from "../../admin/reports.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { assignment, each, nonEmpty, nonEmptyName } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import type { QuotaChange, QuotaClient } from "../../admin/reports.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { assignment, each, nonEmpty, nonEmptyName } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface QuotaOptions extends CommonOptions {
   readonly user?: string;
@@ -57,8 +57,8 @@ function parseAddress(value: string): string {
 async function list(options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ describeQuotas }, output] = await Promise.all([
-      import("../../admin/access/quotas.js"),
-      import("../output/output.js"),
+      import("../../admin/access/quotas.ts"),
+      import("../output/output.ts"),
     ]);
     const { quotas } = await describeQuotas(admin);
     if (options.json) return output.printJson(quotas);
@@ -93,9 +93,9 @@ async function remove(names: readonly string[], options: QuotaOptions): Promise<
 async function applyQuotaChanges(limits: readonly QuotaChange[], options: QuotaOptions): Promise<void> {
   const clients = selectedClients(options);
   await withAdmin(options, async (admin) => {
-    const { alterQuotas } = await import("../../admin/access/quotas.js");
+    const { alterQuotas } = await import("../../admin/access/quotas.ts");
     await alterQuotas(admin, clients, limits);
-    if (options.json) (await import("../output/output.js")).printJson({ clients, limits });
+    if (options.json) (await import("../output/output.ts")).printJson({ clients, limits });
   });
 }
 

@@ -1,11 +1,11 @@
 import { Command, Option } from "commander";
-import { ISOLATIONS } from "../../admin/records/isolation.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { addFormatOptions } from "../backup/node-options.js";
-import { assignment, each, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
-import { keyFormatOption, keySeparatorOption } from "../output/record-output.js";
-import type { BucketOptions, ExportOptions, QuorumOptions, RecoverOptions } from "../recovery/recover-options.js";
-import { addCommonOptions } from "../with-admin.js";
+import { ISOLATIONS } from "../../admin/records/isolation.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { addFormatOptions } from "../backup/node-options.ts";
+import { assignment, each, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.ts";
+import { keyFormatOption, keySeparatorOption } from "../output/record-output.ts";
+import type { BucketOptions, ExportOptions, QuorumOptions, RecoverOptions } from "../recovery/recover-options.ts";
+import { addCommonOptions } from "../with-admin.ts";
 
 const MAX_NODE_ID = 2_147_483_647;
 const NODE_OPTIONS = ["--config", "--data-dir", "--json"];
@@ -94,7 +94,7 @@ async function recover(options: RecoverOptions & BucketOptions, command: Command
         given.find((long) => QUORUM_OPTIONS.includes(long)),
         "cannot be combined with --data-dir",
       );
-    await (await import("../recovery/recover-bucket.js")).recoverFromBucket(options);
+    await (await import("../recovery/recover-bucket.ts")).recoverFromBucket(options);
     return;
   }
   reject(
@@ -102,7 +102,7 @@ async function recover(options: RecoverOptions & BucketOptions, command: Command
     "requires --from-bucket",
   );
   if (options.config.length + options.dataDir.length === 0) {
-    const { recoverCluster, recoverStore } = await import("../recovery/recover-cluster.js");
+    const { recoverCluster, recoverStore } = await import("../recovery/recover-cluster.ts");
     await (options.takeOverStore ? recoverStore(options) : recoverCluster(options));
     return;
   }
@@ -113,7 +113,7 @@ async function recover(options: RecoverOptions & BucketOptions, command: Command
       "To change them, use `holdfast recover quorum`.",
       ExitCode.usage,
     );
-  await (await import("../recovery/recover-inspect.js")).inspectNodes(options);
+  await (await import("../recovery/recover-inspect.ts")).inspectNodes(options);
 }
 
 function quorumCommand(): Command {
@@ -139,7 +139,7 @@ Examples:
   holdfast recover quorum --from 1 --config server.properties
   holdfast recover quorum --from 1 --data-dir kafka-data`,
     )
-    .action(async (options: QuorumOptions) => (await import("../recovery/recover-quorum.js")).recoverQuorum(options));
+    .action(async (options: QuorumOptions) => (await import("../recovery/recover-quorum.ts")).recoverQuorum(options));
 }
 
 function exportCommand(): Command {
@@ -164,7 +164,7 @@ Example:
   holdfast produce orders --input json < orders.jsonl`,
     )
     .action(async (path: string, options: ExportOptions) =>
-      (await import("../recovery/recover-export.js")).exportRecords(path, options),
+      (await import("../recovery/recover-export.ts")).exportRecords(path, options),
     );
 }
 

@@ -1,8 +1,8 @@
 import { pathToFileURL } from "node:url";
 import { Command, Option } from "commander";
-import { MIN_OPEN_FILES, openFileLimit, openFilesAdvice } from "../../runtime/disk/open-file-limit.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { assignment, each, nonEmpty } from "../options.js";
+import { MIN_OPEN_FILES, openFileLimit, openFilesAdvice } from "../../runtime/disk/open-file-limit.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { assignment, each, nonEmpty } from "../options.ts";
 
 export interface ServeOptions {
   readonly config?: string;
@@ -51,12 +51,12 @@ export function define(): Command {
       // With too low a limit, even loading the broker would fail.
       const limit = openFileLimit();
       if (limit < MIN_OPEN_FILES) throw new Failure(openFilesAdvice(limit) ?? "", "");
-      const { brokerProgram } = await import("../../cluster/engines/broker-program.js");
+      const { brokerProgram } = await import("../../cluster/engines/broker-program.ts");
       const { serve } = (await import(
         pathToFileURL(brokerProgram()).href
-      )) as typeof import("../../runtime/process/main.js");
+      )) as typeof import("../../runtime/process/main.ts");
       const given = { ...options, clusterId: options.clusterId ?? clusterIdInEnvironment() };
-      const container = options.container ? await import("../container/serve-container.js") : null;
+      const container = options.container ? await import("../container/serve-container.ts") : null;
       await serve((await container?.containerOptions(given)) ?? given);
     });
 }

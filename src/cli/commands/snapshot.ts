@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { Command } from "commander";
-import type { SnapshotSummary } from "../../cluster/snapshots/snapshot-file.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty } from "../options.js";
+import type { SnapshotSummary } from "../../cluster/snapshots/snapshot-file.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty } from "../options.ts";
 
 type SaveOptions = ClusterChoice & { json?: boolean; dataDir?: string };
 
@@ -30,7 +30,7 @@ The file contains all records, including deleted ones that are still on disk, bu
     if (file === "") throw new Failure("The file name is empty.", "Use a path such as bug.snapshot.", ExitCode.usage);
     const [saved, { note, print, printJson }] = await Promise.all([
       saveTo(resolve(file), options),
-      import("../output/output.js"),
+      import("../output/output.ts"),
     ]);
     if (options.json) printJson(saved);
     else print(`Saved ${saved.file}. Start a copy with \`holdfast up --from ${file}\`.`);
@@ -52,9 +52,9 @@ All brokers restart on the same ports, and clients may stay connected.`,
   for (const option of [...clusterOptions(), jsonOption()]) restore.addOption(option);
   restore.action(async (file: string, options: ClusterChoice & { json?: boolean }) => {
     const [{ restoreSnapshot }, { chosenCluster }, { print, printJson }] = await Promise.all([
-      import("../../cluster/control.js"),
-      import("../which-cluster.js"),
-      import("../output/output.js"),
+      import("../../cluster/control.ts"),
+      import("../which-cluster.ts"),
+      import("../output/output.ts"),
     ]);
     const now = await restoreSnapshot((await chosenCluster(options)).controlSocket, resolve(file));
     if (options.json) printJson({ file: resolve(file), now });
@@ -73,14 +73,14 @@ function describeContents({ topics }: SnapshotSummary): string {
 async function saveTo(file: string, options: SaveOptions): Promise<SnapshotSummary> {
   if (options.dataDir === undefined) {
     const [{ saveSnapshot }, { chosenCluster }] = await Promise.all([
-      import("../../cluster/control.js"),
-      import("../which-cluster.js"),
+      import("../../cluster/control.ts"),
+      import("../which-cluster.ts"),
     ]);
     return saveSnapshot((await chosenCluster(options)).controlSocket, file);
   }
   const [{ snapshotFromDirectory }, { writeSnapshotFile }] = await Promise.all([
-    import("../../cluster/snapshots/stored-cluster.js"),
-    import("../../cluster/snapshots/snapshot-file.js"),
+    import("../../cluster/snapshots/stored-cluster.ts"),
+    import("../../cluster/snapshots/snapshot-file.ts"),
   ]);
   return writeSnapshotFile(await snapshotFromDirectory(resolve(options.dataDir)), file);
 }

@@ -1,14 +1,14 @@
 import { Command } from "commander";
-import type { Admin } from "../../admin/admin.js";
-import { type ApplicationReport, blocksCommits } from "../../admin/applications/incident.js";
-import type { ClusterStatus } from "../../admin/reports.js";
-import type { ProcessReport } from "../../cluster/faults/faults.js";
-import { hostPortText } from "../../core/base/network-address.js";
-import { formatBytes } from "../../core/base/text.js";
-import { CAUSE_NAMES, durationText, ruleOf, unstartableNodes } from "../../core/server/health/findings.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { withCommandPrefix } from "../invocation.js";
-import { type ClusterChoice, clusterOptions, jsonOption, wholeNumber } from "../options.js";
+import type { Admin } from "../../admin/admin.ts";
+import { type ApplicationReport, blocksCommits } from "../../admin/applications/incident.ts";
+import type { ClusterStatus } from "../../admin/reports.ts";
+import type { ProcessReport } from "../../cluster/faults/faults.ts";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { formatBytes } from "../../core/base/text.ts";
+import { CAUSE_NAMES, durationText, ruleOf, unstartableNodes } from "../../core/server/health/findings.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { type ClusterChoice, clusterOptions, jsonOption, wholeNumber } from "../options.ts";
 
 interface StatusOptions extends ClusterChoice {
   readonly json?: boolean;
@@ -44,7 +44,7 @@ export function define(): Command {
     if (options.check && options.clients)
       throw new Failure("--check cannot be combined with --clients.", "", ExitCode.usage);
     if (options.wait) {
-      const { waitUntilSafe } = await import("../wait-until-safe.js");
+      const { waitUntilSafe } = await import("../wait-until-safe.ts");
       await waitUntilSafe(options, options.waitTimeout ?? WAIT_SECONDS, options.allowDowntime === true);
     } else if (options.waitTimeout !== undefined || options.allowDowntime) {
       throw new Failure(
@@ -61,11 +61,11 @@ export function define(): Command {
       { applicationLines, healthLines },
       output,
     ] = await Promise.all([
-      import("../../admin/status.js"),
-      import("../which-cluster.js"),
-      import("../output/damage-text.js"),
-      import("../output/health-text.js"),
-      import("../output/output.js"),
+      import("../../admin/status.ts"),
+      import("../which-cluster.ts"),
+      import("../output/damage-text.ts"),
+      import("../output/health-text.ts"),
+      import("../output/output.ts"),
     ]);
     const admin = await connectToChosen(options);
     try {
@@ -134,7 +134,7 @@ export function define(): Command {
 /** Whatever happens here must not change the exit code. */
 async function checkApplications(admin: Admin, status: ClusterStatus): Promise<ApplicationReport> {
   if (blocksCommits(status)) return { incidents: [], unchecked: ["Applications are not checked during this outage."] };
-  const { reportApplications } = await import("../../admin/applications/applications.js");
+  const { reportApplications } = await import("../../admin/applications/applications.ts");
   return reportApplications(admin).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     return { incidents: [], unchecked: [`Applications were not checked. ${error.message}`] };
@@ -151,10 +151,10 @@ function addCause(cause: string, causes: readonly string[]): string[] {
 
 async function printClients(options: StatusOptions): Promise<void> {
   const [{ reportClients }, { connectToChosen }, { clientsText }, output] = await Promise.all([
-    import("../../admin/clients/connected-clients.js"),
-    import("../which-cluster.js"),
-    import("../output/clients-text.js"),
-    import("../output/output.js"),
+    import("../../admin/clients/connected-clients.ts"),
+    import("../which-cluster.ts"),
+    import("../output/clients-text.ts"),
+    import("../output/output.ts"),
   ]);
   const admin = await connectToChosen(options);
   try {
@@ -182,8 +182,8 @@ function remedyFor(down: readonly ProcessReport[]): string {
  */
 async function fetchProcessStates(admin: Admin): Promise<readonly ProcessReport[]> {
   const [{ runningClusters }, { sendControl }] = await Promise.all([
-    import("../../cluster/runtime-directory.js"),
-    import("../../cluster/control.js"),
+    import("../../cluster/runtime-directory.ts"),
+    import("../../cluster/control.ts"),
   ]);
   const { clusterId, brokers } = await admin.metadata([]);
   // The cluster's id is not enough, because clusters started from copies of one data directory have

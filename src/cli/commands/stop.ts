@@ -1,6 +1,6 @@
 import { Command } from "commander";
-import { Failure } from "../../runtime/failure.js";
-import { type ClusterChoice, clusterOptions, jsonOption } from "../options.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type ClusterChoice, clusterOptions, jsonOption } from "../options.ts";
 
 /**
  * Time to wait for the cluster to stop, in ms. This exceeds the time that the supervisor allows its
@@ -22,9 +22,9 @@ Examples:
   for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
   return command.action(async (options: ClusterChoice & { json?: boolean }) => {
     const [{ endSupervisor }, { chosenCluster }, { print, printJson }] = await Promise.all([
-      import("../../cluster/control.js"),
-      import("../which-cluster.js"),
-      import("../output/output.js"),
+      import("../../cluster/control.ts"),
+      import("../which-cluster.ts"),
+      import("../output/output.ts"),
     ]);
     const { clusterId, supervisor, controlSocket, ephemeral, directory } = await chosenCluster(options);
     if (!(await endSupervisor(controlSocket, TIMEOUT_MS)))

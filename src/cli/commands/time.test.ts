@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseDuration } from "./time.js";
+import { parseDuration } from "./time.ts";
 
 test("a duration with several units is the sum of its parts", () => {
   for (const [text, minutes] of [

@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { type ClusterChoice, clusterOptions, jsonOption } from "../options.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { type ClusterChoice, clusterOptions, jsonOption } from "../options.ts";
 
 type AdvanceOptions = ClusterChoice & { json?: boolean; clients: "alive" | "silent" };
 
@@ -33,10 +33,10 @@ Examples:
   for (const option of [...clusterOptions(), jsonOption()]) advance.addOption(option);
   advance.action(async (skippedMs: number, options: AdvanceOptions) => {
     const [{ skipTime }, { chosenCluster }, { formatTime }, { print, printJson }] = await Promise.all([
-      import("../../cluster/control.js"),
-      import("../which-cluster.js"),
-      import("../instant.js"),
-      import("../output/output.js"),
+      import("../../cluster/control.ts"),
+      import("../which-cluster.ts"),
+      import("../instant.ts"),
+      import("../output/output.ts"),
     ]);
     const { controlSocket } = await chosenCluster(options);
     const now = await skipTime(controlSocket, skippedMs, options.clients === "silent");

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
-import { onTopic } from "../../admin/access/rights.js";
-import type { DeletionTarget } from "../../admin/records/delete-records.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { confirmLoss } from "../confirm.js";
-import { timeParser } from "../instant.js";
-import { each, topicName, wholeNumber } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { onTopic } from "../../admin/access/rights.ts";
+import type { DeletionTarget } from "../../admin/records/delete-records.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { confirmLoss } from "../confirm.ts";
+import { timeParser } from "../instant.ts";
+import { each, topicName, wholeNumber } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface DeleteRecordsOptions extends CommonOptions {
   readonly all?: boolean;
@@ -60,8 +60,8 @@ async function deleteFrom(topic: string, options: DeleteRecordsOptions): Promise
     options,
     async (admin) => {
       const [{ deleteRecords, planDeletion }, { note, print, printJson }] = await Promise.all([
-        import("../../admin/records/delete-records.js"),
-        import("../output/output.js"),
+        import("../../admin/records/delete-records.ts"),
+        import("../output/output.ts"),
       ]);
       const partitions = options.partition.length === 0 ? null : options.partition;
       const plan = await planDeletion(admin, topic, partitions, target);

@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { Failure } from "../../runtime/failure.js";
-import { confirmLoss } from "../confirm.js";
-import { each, topicName, wholeNumber } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { Failure } from "../../runtime/failure.ts";
+import { confirmLoss } from "../confirm.ts";
+import { each, topicName, wholeNumber } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface ElectOptions extends CommonOptions {
   readonly partition: number[];
@@ -43,8 +43,8 @@ async function elect(topic: string, options: ElectOptions): Promise<void> {
   const kind = options.unclean === true ? "unclean" : "preferred";
   await withAdmin(options, async (admin) => {
     const [{ electLeaders, planElections }, { note, print, printJson }] = await Promise.all([
-      import("../../admin/topics/elections.js"),
-      import("../output/output.js"),
+      import("../../admin/topics/elections.ts"),
+      import("../output/output.ts"),
     ]);
     const partitions = options.partition.length === 0 ? null : options.partition;
     const plans = await planElections(admin, topic, partitions, kind);

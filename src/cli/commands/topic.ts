@@ -1,14 +1,14 @@
 import { Command } from "commander";
-import type { PartitionReport } from "../../admin/reports.js";
-import { ZERO_UUID } from "../../core/base/uuid.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { withCommandPrefix } from "../invocation.js";
-import { assignment, each, topicName, wholeNumber } from "../options.js";
-import { addReassignCommand } from "../reassignments/topic-reassign.js";
-import { addCommonOptions, withAdmin } from "../with-admin.js";
-import { type AlterOptions, addPreviewOptions, alterResource, changesText, configChanges } from "./config.js";
-import { addDeleteRecordsCommand } from "./topic-delete-records.js";
-import { addElectCommand } from "./topic-elect.js";
+import type { PartitionReport } from "../../admin/reports.ts";
+import { ZERO_UUID } from "../../core/base/uuid.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { assignment, each, topicName, wholeNumber } from "../options.ts";
+import { addReassignCommand } from "../reassignments/topic-reassign.ts";
+import { addCommonOptions, withAdmin } from "../with-admin.ts";
+import { type AlterOptions, addPreviewOptions, alterResource, changesText, configChanges } from "./config.ts";
+import { addDeleteRecordsCommand } from "./topic-delete-records.ts";
+import { addElectCommand } from "./topic-elect.ts";
 
 interface TopicOptions extends AlterOptions {
   readonly partitions?: number;
@@ -98,8 +98,8 @@ Examples:
 
 async function list(options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { describeTopics } = await import("../../admin/topics/topics.js");
-    const { print, printJson, table } = await import("../output/output.js");
+    const { describeTopics } = await import("../../admin/topics/topics.ts");
+    const { print, printJson, table } = await import("../output/output.ts");
     const topics = (await describeTopics(admin, null)).map((topic) => ({
       name: topic.name,
       partitions: topic.partitions.length,
@@ -116,8 +116,8 @@ async function list(options: TopicOptions): Promise<void> {
 
 async function describe(names: readonly string[], options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { describeTopicsWithTiers } = await import("../../admin/topics/tiers.js");
-    const { print, printJson, table } = await import("../output/output.js");
+    const { describeTopicsWithTiers } = await import("../../admin/topics/tiers.ts");
+    const { print, printJson, table } = await import("../output/output.ts");
     const topics = await describeTopicsWithTiers(admin, names.length === 0 ? null : names);
     if (options.json) return printJson(topics);
     for (const topic of topics) {
@@ -134,7 +134,7 @@ async function describe(names: readonly string[], options: TopicOptions): Promis
       const tierTitles = isTiered ? ["only remote", "both tiers", "only local"] : [];
       print(`${table(["partition", "leader", "epoch", "replicas", "isr", ...tierTitles], rows)}\n`);
     }
-    const { findController } = await import("../../admin/admin.js");
+    const { findController } = await import("../../admin/admin.ts");
     if (topics.length > 0 && !(await findController(admin)).exists)
       print(
         withCommandPrefix(
@@ -153,15 +153,15 @@ function tierCells(tiers: PartitionReport["tiers"]): string[] {
 }
 
 async function create(name: string, options: TopicOptions): Promise<void> {
-  const { parseTopicSpec } = await import("../../admin/topics/topic-spec.js");
-  const { createTopic } = await import("../../admin/topics/topics.js");
-  const { parseAssignments } = await import("../../admin/topics/assignments.js");
+  const { parseTopicSpec } = await import("../../admin/topics/topic-spec.ts");
+  const { createTopic } = await import("../../admin/topics/topics.ts");
+  const { parseAssignments } = await import("../../admin/topics/assignments.ts");
   const spec = parseTopicSpec(name);
   spec.partitions = mergeValues(spec.partitions, options.partitions, "--partitions", name);
   spec.replicationFactor = mergeValues(spec.replicationFactor, options.replicationFactor, "--replication-factor", name);
   const configs = parseAssignments(options.config, "--config");
   await withAdmin(options, async (admin) => {
-    const { counted, print, printJson } = await import("../output/output.js");
+    const { counted, print, printJson } = await import("../output/output.ts");
     const topic = await createTopic(admin, spec, configs, options.ifNotExists === true);
     const outcome = topic.created ? "Created" : "Already exists:";
     const known = [
@@ -194,11 +194,11 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
   }
   const changes = await configChanges(options.config, []);
   await withAdmin(options, async (admin) => {
-    const { addPartitions } = await import("../../admin/topics/topics.js");
-    const { alterConfigs } = await import("../../admin/configs.js");
-    const { print, printJson } = await import("../output/output.js");
+    const { addPartitions } = await import("../../admin/topics/topics.ts");
+    const { alterConfigs } = await import("../../admin/configs.ts");
+    const { print, printJson } = await import("../output/output.ts");
     const hasChanges = changes.length > 0;
-    const { confirmConfigChange } = await import("../retention/confirm-change.js");
+    const { confirmConfigChange } = await import("../retention/confirm-change.ts");
     if (hasChanges) await confirmConfigChange(admin, resource, changes, options);
     // Validate the configs first, so that no partitions are added if a config is invalid.
     if (hasChanges && partitions !== undefined) await alterConfigs(admin, resource, changes, true);
@@ -220,8 +220,8 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
 
 async function protect(names: readonly string[], isProtected: boolean, options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { setProtection } = await import("../../admin/topics/protection.js");
-    const { print, printJson } = await import("../output/output.js");
+    const { setProtection } = await import("../../admin/topics/protection.ts");
+    const { print, printJson } = await import("../output/output.ts");
     for (const name of names) {
       await setProtection(admin, name, isProtected);
       if (!options.json) print(`${name} is ${isProtected ? "protected" : "not protected"}.`);
@@ -231,7 +231,7 @@ async function protect(names: readonly string[], isProtected: boolean, options: 
 }
 
 async function remove(names: readonly string[], options: TopicOptions): Promise<void> {
-  const { internalContents } = await import("../../admin/topics/internal-contents.js");
+  const { internalContents } = await import("../../admin/topics/internal-contents.ts");
   const contents = options.internal ? [] : internalContents(names);
   if (contents.length > 0)
     throw new Failure(
@@ -240,8 +240,8 @@ async function remove(names: readonly string[], options: TopicOptions): Promise<
       ExitCode.usage,
     );
   await withAdmin(options, async (admin) => {
-    const { deleteTopics } = await import("../../admin/topics/topics.js");
-    const { print, printJson } = await import("../output/output.js");
+    const { deleteTopics } = await import("../../admin/topics/topics.ts");
+    const { print, printJson } = await import("../output/output.ts");
     await deleteTopics(admin, names);
     if (options.json) printJson({ deleted: names });
     else print(`Deleted ${names.join(", ")}.`);

@@ -1,12 +1,12 @@
 import { Command } from "commander";
-import type { Admin } from "../../admin/admin.js";
-import type { RecordPorts } from "../../admin/client/client-runtime.js";
-import type { PartitionTrace } from "../../admin/records/trace.js";
-import { formatTimestampIso } from "../../console/moment.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { addresses, nonEmpty } from "../options.js";
-import { textOrBase64, withExactTimestamp } from "../output/record-text.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { RecordPorts } from "../../admin/client/client-runtime.ts";
+import type { PartitionTrace } from "../../admin/records/trace.ts";
+import { formatTimestampIso } from "../../console/moment.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { addresses, nonEmpty } from "../options.ts";
+import { textOrBase64, withExactTimestamp } from "../output/record-text.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 export function define(): Command {
   return addCommonOptions(
@@ -59,11 +59,11 @@ async function run(given: string, options: TraceOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ tracePartition }, { recordPorts }, { describeTopics }, { requireTopicRight }, { print }] =
       await Promise.all([
-        import("../../admin/records/trace.js"),
-        import("../../admin/client/record-ports.js"),
-        import("../../admin/topics/topics.js"),
-        import("../../admin/access/topic-rights.js"),
-        import("../output/output.js"),
+        import("../../admin/records/trace.ts"),
+        import("../../admin/client/record-ports.ts"),
+        import("../../admin/topics/topics.ts"),
+        import("../../admin/access/topic-rights.ts"),
+        import("../output/output.ts"),
       ]);
     const ports = await recordPorts();
     await requireTopicRight(admin, "read", where.topic);
@@ -95,12 +95,12 @@ async function runSend(
 ): Promise<void> {
   const [{ brokerListeners }, { sendAndWatch, formatWaterfall }, { tracePartition }, { chosenAccess }, output, client] =
     await Promise.all([
-      import("../launch/broker-listeners.js"),
-      import("../output/trace-journey.js"),
-      import("../../admin/records/trace.js"),
-      import("../which-cluster.js"),
-      import("../output/output.js"),
-      import("../../admin/admin.js"),
+      import("../launch/broker-listeners.ts"),
+      import("../output/trace-journey.ts"),
+      import("../../admin/records/trace.ts"),
+      import("../which-cluster.ts"),
+      import("../output/output.ts"),
+      import("../../admin/admin.ts"),
     ]);
   const { bootstrapServers, runtime } = await chosenAccess(options);
   const opened: Admin[] = [];
@@ -148,7 +148,7 @@ function toJson({ record, ...rest }: PartitionTrace): object {
 }
 
 async function formatTrace(trace: PartitionTrace): Promise<string> {
-  const { bold, counted, table } = await import("../output/output.js");
+  const { bold, counted, table } = await import("../output/output.ts");
   const { record, batch } = trace;
   const name = `${trace.topic}-${trace.partition}${trace.offset === null ? "" : ` at ${trace.offset}`}`;
   const lines = [`${bold(name)}: ${trace.verdict}`, ""];

@@ -1,10 +1,10 @@
 import { Command } from "commander";
-import type { OpenTransaction } from "../../admin/transactions.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { formatTime } from "../instant.js";
-import { each } from "../options.js";
-import { addPrune } from "../prune/command.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import type { OpenTransaction } from "../../admin/transactions.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { formatTime } from "../instant.ts";
+import { each } from "../options.ts";
+import { addPrune } from "../prune/command.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 export function define(): Command {
   const transaction = new Command("transaction").description("list, inspect and abort transactions");
@@ -86,7 +86,7 @@ async function abort(begin: TransactionStart, options: CommonOptions): Promise<v
 }
 
 function loadModules() {
-  return Promise.all([import("../../admin/transactions.js"), import("../output/output.js")]);
+  return Promise.all([import("../../admin/transactions.ts"), import("../output/output.ts")]);
 }
 
 type TransactionStart = Pick<OpenTransaction, "topic" | "partition" | "startOffset">;

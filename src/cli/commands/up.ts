@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
-import { parseTopicSpec } from "../../admin/topics/topic-spec.js";
-import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.js";
-import { type PlacementChoice, parsePlacement } from "../../cluster/placement.js";
+import { parseTopicSpec } from "../../admin/topics/topic-spec.ts";
+import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.ts";
+import { type PlacementChoice, parsePlacement } from "../../cluster/placement.ts";
 import {
   assignment,
   connectOption,
@@ -10,7 +10,7 @@ import {
   nonEmpty,
   schemaRegistryOption,
   wholeNumber,
-} from "../options.js";
+} from "../options.ts";
 
 export interface UpOptions {
   readonly brokers: number;
@@ -79,7 +79,7 @@ KAFKA_LOG_RETENTION_HOURS=1 sets the property log.retention.hours, and so on. Op
 overrides --config.`,
     )
     .action(async (options: UpOptions, command: Command) => {
-      const { runUp } = await import("../launch/up-run.js");
+      const { runUp } = await import("../launch/up-run.ts");
       await runUp(options, explicitOptionChecker(command));
     });
 }
@@ -99,7 +99,7 @@ export function addClusterShapeOptions(command: Command, defaultPort?: string): 
   return command
     .hook("preAction", async (_, called) => {
       if (!Object.keys(process.env).some((name) => name.startsWith("HOLDFAST_"))) return;
-      await (await import("../launch/misspelled-variables.js")).warnAboutMisspelledVariables(called);
+      await (await import("../launch/misspelled-variables.ts")).warnAboutMisspelledVariables(called);
     })
     .addOption(
       new Option("-n, --brokers <count>", "number of brokers")

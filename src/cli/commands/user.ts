@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { nonEmpty, nonEmptyName } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { nonEmpty, nonEmptyName } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface PasswordOptions extends CommonOptions {
   readonly mechanism: string;
@@ -35,8 +35,8 @@ export function define(): Command {
 async function list(options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ describeUsers }, output] = await Promise.all([
-      import("../../admin/access/users.js"),
-      import("../output/output.js"),
+      import("../../admin/access/users.ts"),
+      import("../output/output.ts"),
     ]);
     const users = await describeUsers(admin);
     if (options.json) return output.printJson(users);
@@ -55,8 +55,8 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
   const password = given ?? randomBytes(PASSWORD_BYTES).toString("base64url");
   await withAdmin(options, async (admin) => {
     const [{ replacePassword }, output] = await Promise.all([
-      import("../../admin/access/users.js"),
-      import("../output/output.js"),
+      import("../../admin/access/users.ts"),
+      import("../output/output.ts"),
     ]);
     for (const text of await replacePassword(admin, user, password, mechanism)) output.note(text);
     // The password is only printed if it was generated.
@@ -67,7 +67,7 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
 }
 
 async function readPasswordFromStdin(): Promise<string> {
-  const { decodeTextFile } = await import("../../core/config/file-text.js");
+  const { decodeTextFile } = await import("../../core/config/file-text.ts");
   const bytes = Buffer.concat(await process.stdin.toArray());
   let input: string;
   try {
@@ -83,8 +83,8 @@ async function readPasswordFromStdin(): Promise<string> {
 async function remove(user: string, options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ deleteUser }, output] = await Promise.all([
-      import("../../admin/access/users.js"),
-      import("../output/output.js"),
+      import("../../admin/access/users.ts"),
+      import("../output/output.ts"),
     ]);
     await deleteUser(admin, user);
     if (options.json) output.printJson({ user, deleted: true });

@@ -1,7 +1,7 @@
 import { Command } from "commander";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { nonEmpty } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { nonEmpty } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface WhyOptions extends CommonOptions {
   readonly group: string;
@@ -35,9 +35,9 @@ async function explain(record: string, options: WhyOptions): Promise<void> {
     );
   await withAdmin(options, async (admin) => {
     const [{ why }, { recordPorts }, { print, printJson, table }] = await Promise.all([
-      import("../../admin/why/why.js"),
-      import("../../admin/client/record-ports.js"),
-      import("../output/output.js"),
+      import("../../admin/why/why.ts"),
+      import("../../admin/client/record-ports.ts"),
+      import("../output/output.ts"),
     ]);
     const question = { topic, partition: Number(partition), offset: Number(offset), group: options.group };
     const found = await why(admin, await recordPorts(), question);

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { newUuid } from "../../cluster/engines/meta-properties.js";
+import { newUuid } from "../../cluster/engines/meta-properties.ts";
 
 /**
  * Returns the id for a new node without CLUSTER_ID. Nodes with the same `voters` get the same id,

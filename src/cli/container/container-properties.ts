@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { clusterDefaults } from "../../cluster/cluster-defaults.js";
-import { listenersFromAdvertised } from "../../core/config/environment.js";
-import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.js";
-import { AS_KAFKA_3, OLD_LOGINS } from "../../embedded/switching/kafka-defaults.js";
-import { DEFAULT_DATA_DIRECTORY } from "./data-volume.js";
+import { clusterDefaults } from "../../cluster/cluster-defaults.ts";
+import { listenersFromAdvertised } from "../../core/config/environment.ts";
+import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.ts";
+import { AS_KAFKA_3, OLD_LOGINS } from "../../embedded/switching/kafka-defaults.ts";
+import { DEFAULT_DATA_DIRECTORY } from "./data-volume.ts";
 
 const CONTROLLER_PORT = 29093;
 const PROTOCOL_MAP = "listener.security.protocol.map";

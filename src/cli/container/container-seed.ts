@@ -1,6 +1,6 @@
-import { listedTopics, SEPARATOR, TOPICS } from "../../embedded/seed/listed-topics.js";
-import type { Seed } from "../../embedded/seed/seed-file.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { listedTopics, SEPARATOR, TOPICS } from "../../embedded/seed/listed-topics.ts";
+import type { Seed } from "../../embedded/seed/seed-file.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /**
  * Returns the seed that the environment asks for, or null if there is none. Deletes the variables
@@ -13,7 +13,7 @@ export async function takeSeed(environment: NodeJS.ProcessEnv): Promise<Seed | n
   const path = environment.HOLDFAST_SEED_FILE;
   if (path === undefined && listed.length === 0) return null;
   if (path === "") throw new Failure("HOLDFAST_SEED_FILE=: the value is empty.", "", ExitCode.usage);
-  const { readSeedFile } = await import("../../embedded/seed/seed-file.js");
+  const { readSeedFile } = await import("../../embedded/seed/seed-file.ts");
   const file = path === undefined ? null : await readSeedFile("HOLDFAST_SEED_FILE", path);
   const topics = [...(file?.topics ?? []), ...listed];
   const repeated = listed.find((topic) => topics.find(({ name }) => name === topic.name) !== topic);

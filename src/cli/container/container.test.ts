@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import { newClusterId } from "./container-cluster-id.js";
-import { containerProperties } from "./container-properties.js";
-import { takeSeed } from "./container-seed.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { nodeConfigOf } from "../../core/config/node-config-from.ts";
+import { newClusterId } from "./container-cluster-id.ts";
+import { containerProperties } from "./container-properties.ts";
+import { takeSeed } from "./container-seed.ts";
 
 const OLD_NONCE = "holdfast.scram.legacy.nonce.enable";
 

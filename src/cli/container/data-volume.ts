@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mountPoints } from "./mounts.js";
+import { mountPoints } from "./mounts.ts";
 
 export const DEFAULT_DATA_DIRECTORY = "/var/lib/kafka/data";
 

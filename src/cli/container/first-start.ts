@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { OWN_FILES } from "../../core/storage/files/own-files.js";
+import { OWN_FILES } from "../../core/storage/files/own-files.ts";
 
 const MARKER: string = OWN_FILES.unseeded.name;
 

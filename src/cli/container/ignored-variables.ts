@@ -1,9 +1,9 @@
 // This image reads both KAFKA_NAME and KAFKA_CFG_NAME. Each of the other images ignores one of the two.
-import { brokerDefinitions } from "../../core/config/catalogue.js";
-import { environmentProperties } from "../../core/config/environment.js";
-import { JaasFile } from "../../core/config/security/jaas-file.js";
-import { baseConfigName } from "../../core/config/synonyms.js";
-import { GUARDED } from "./mounted-config.js";
+import { brokerDefinitions } from "../../core/config/catalogue.ts";
+import { environmentProperties } from "../../core/config/environment.ts";
+import { JaasFile } from "../../core/config/security/jaas-file.ts";
+import { baseConfigName } from "../../core/config/synonyms.ts";
+import { GUARDED } from "./mounted-config.ts";
 
 /** The guarded configs that Bitnami's image also reads without CFG_. */
 const BITNAMI_ALIASES =

@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { describeIgnoredVariables } from "./ignored-variables.js";
-import { applyMountedConfig } from "./mounted-config.js";
-import { findUnusedFiles } from "./unused-files.js";
+import { describeIgnoredVariables } from "./ignored-variables.ts";
+import { applyMountedConfig } from "./mounted-config.ts";
+import { findUnusedFiles } from "./unused-files.ts";
 
 const BITNAMI = "/bitnami/kafka/config/server.properties";
 const APACHE = "/mnt/shared/config/server.properties";

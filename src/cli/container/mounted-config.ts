@@ -1,13 +1,13 @@
 // The files that users of apache/kafka and bitnami/kafka mount. confluentinc/cp-kafka has only variables.
 import { existsSync } from "node:fs";
-import { brokerDefinitions } from "../../core/config/catalogue.js";
-import { environmentProperties } from "../../core/config/environment.js";
-import { parseProperties } from "../../core/config/properties.js";
-import { baseConfigName } from "../../core/config/synonyms.js";
-import { BITNAMI_CONFIG, configFiles, type MountedFile } from "../../embedded/switching/image-config-files.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { PROCESS_FILES } from "../../runtime/process/config-files.js";
-import { note } from "../output/output.js";
+import { brokerDefinitions } from "../../core/config/catalogue.ts";
+import { environmentProperties } from "../../core/config/environment.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import { baseConfigName } from "../../core/config/synonyms.ts";
+import { BITNAMI_CONFIG, configFiles, type MountedFile } from "../../embedded/switching/image-config-files.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { PROCESS_FILES } from "../../runtime/process/config-files.ts";
+import { note } from "../output/output.ts";
 
 /** Configs that decide who has access, where the data is, or how long it stays. */
 export const GUARDED: RegExp =

@@ -1,24 +1,24 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { parseAssignments } from "../../admin/topics/assignments.js";
-import { environmentProperties } from "../../core/config/environment.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { parseProperties } from "../../core/config/properties.js";
-import type { Logger } from "../../core/ports/index.js";
-import { decodeInventory, INVENTORY_FILE } from "../../core/storage/inventory/inventory.js";
-import type { Seed } from "../../embedded/seed/seed-file.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
-import { PROCESS_FILES } from "../../runtime/process/config-files.js";
-import type { ServeOptions } from "../../runtime/process/node-process.js";
-import { note, print } from "../output/output.js";
-import { newClusterId } from "./container-cluster-id.js";
-import { containerProperties, isProbablyAlone, isSingleNode } from "./container-properties.js";
-import { takeSeed } from "./container-seed.js";
-import { findDataDirectory } from "./data-volume.js";
-import { FirstStart } from "./first-start.js";
-import { describeIgnoredVariables } from "./ignored-variables.js";
-import { applyMountedConfig } from "./mounted-config.js";
-import { addOwnLogin, checkSingleNode } from "./single-node.js";
-import { describeUnusedFile, findUnusedFiles, isMissed, restrictsAccess, type UnusedFile } from "./unused-files.js";
+import { parseAssignments } from "../../admin/topics/assignments.ts";
+import { environmentProperties } from "../../core/config/environment.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import type { Logger } from "../../core/ports/index.ts";
+import { decodeInventory, INVENTORY_FILE } from "../../core/storage/inventory/inventory.ts";
+import type { Seed } from "../../embedded/seed/seed-file.ts";
+import { Failure, messageOf } from "../../runtime/failure.ts";
+import { PROCESS_FILES } from "../../runtime/process/config-files.ts";
+import type { ServeOptions } from "../../runtime/process/node-process.ts";
+import { note, print } from "../output/output.ts";
+import { newClusterId } from "./container-cluster-id.ts";
+import { containerProperties, isProbablyAlone, isSingleNode } from "./container-properties.ts";
+import { takeSeed } from "./container-seed.ts";
+import { findDataDirectory } from "./data-volume.ts";
+import { FirstStart } from "./first-start.ts";
+import { describeIgnoredVariables } from "./ignored-variables.ts";
+import { applyMountedConfig } from "./mounted-config.ts";
+import { addOwnLogin, checkSingleNode } from "./single-node.ts";
+import { describeUnusedFile, findUnusedFiles, isMissed, restrictsAccess, type UnusedFile } from "./unused-files.ts";
 
 const FIELDS = { component: "container" };
 const LEGACY_ADDRESS_VARIABLES = ["KAFKA_", "KAFKA_CFG_"].flatMap((prefix) => [
@@ -134,7 +134,7 @@ async function trySeed(
   let isStopping = false;
   for (const signal of ["SIGTERM", "SIGINT"]) process.once(signal, () => (isStopping = true));
   try {
-    const { seedNode } = await import("../../embedded/seed/node-seed.js");
+    const { seedNode } = await import("../../embedded/seed/node-seed.ts");
     await seedNode(seed, config, !isSingle, (text) => logger.warn(text, FIELDS));
   } catch (error) {
     if (isStopping) return false;

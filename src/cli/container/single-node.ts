@@ -1,8 +1,8 @@
 // What the image does for a node that forms its own cluster.
 import { randomUUID } from "node:crypto";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { note } from "../output/output.js";
-import { needsOtherBrokers } from "./container-properties.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { note } from "../output/output.ts";
+import { needsOtherBrokers } from "./container-properties.ts";
 
 const ADVICE =
   "To join other nodes, give each KAFKA_PROCESS_ROLES, KAFKA_NODE_ID, KAFKA_CONTROLLER_QUORUM_VOTERS and a controller listener.";

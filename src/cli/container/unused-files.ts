@@ -1,13 +1,13 @@
 // Another image's command or scripts may have read a file at any path, so files are recognized by their content.
 import { basename, resolve } from "node:path";
-import { brokerDefinitions } from "../../core/config/catalogue.js";
-import { environmentProperties } from "../../core/config/environment.js";
-import { parseProperties } from "../../core/config/properties.js";
-import { JaasFile } from "../../core/config/security/jaas-file.js";
-import { baseConfigName } from "../../core/config/synonyms.js";
-import { PROCESS_FILES } from "../../runtime/process/config-files.js";
-import { GUARDED } from "./mounted-config.js";
-import { CONFIG_OR_SCRIPT, searchMounts } from "./mounts.js";
+import { brokerDefinitions } from "../../core/config/catalogue.ts";
+import { environmentProperties } from "../../core/config/environment.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import { JaasFile } from "../../core/config/security/jaas-file.ts";
+import { baseConfigName } from "../../core/config/synonyms.ts";
+import { PROCESS_FILES } from "../../runtime/process/config-files.ts";
+import { GUARDED } from "./mounted-config.ts";
+import { CONFIG_OR_SCRIPT, searchMounts } from "./mounts.ts";
 
 /** Configs that neither clients nor Kafka's other services have. */
 const BROKER_ONLY =

@@ -1,28 +1,28 @@
 import { readFile } from "node:fs/promises";
-import { onTopic } from "../../admin/access/rights.js";
-import { NO_HEADERS, UNKNOWN_ERROR } from "../../admin/dead-letters/context.js";
-import type { Correction } from "../../admin/dead-letters/correction.js";
-import { parseHeaderNames } from "../../admin/dead-letters/formats.js";
-import { remaining, type Selection, type Survey, surveyLetters } from "../../admin/dead-letters/letters.js";
-import { shownContent } from "../../admin/dead-letters/originals.js";
+import { onTopic } from "../../admin/access/rights.ts";
+import { NO_HEADERS, UNKNOWN_ERROR } from "../../admin/dead-letters/context.ts";
+import type { Correction } from "../../admin/dead-letters/correction.ts";
+import { parseHeaderNames } from "../../admin/dead-letters/formats.ts";
+import { remaining, type Selection, type Survey, surveyLetters } from "../../admin/dead-letters/letters.ts";
+import { shownContent } from "../../admin/dead-letters/originals.ts";
 import {
   type ContentSource,
   type LetterPlace,
   type ResendReport,
   sourceLines,
-} from "../../admin/dead-letters/reports.js";
-import { checkResend, resendLetters } from "../../admin/dead-letters/resend.js";
-import type { ReadRecord } from "../../admin/records/record-reader.js";
-import { type DecodedRecord, RecordDecoder } from "../../admin/registry/record-decoder.js";
-import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.js";
-import type { SearchBounds } from "../../admin/search/search-records.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { filterOf } from "../filter-options.js";
-import { note, print, printJson } from "../output/output.js";
-import { ProgressLine } from "../output/progress-line.js";
-import { patientRegistry, type RegistryChoice, requireRegistry } from "../which-registry.js";
-import { type CommonOptions, withAdmin } from "../with-admin.js";
-import { groupsText, letterJson, letterText, reportText } from "./text.js";
+} from "../../admin/dead-letters/reports.ts";
+import { checkResend, resendLetters } from "../../admin/dead-letters/resend.ts";
+import type { ReadRecord } from "../../admin/records/record-reader.ts";
+import { type DecodedRecord, RecordDecoder } from "../../admin/registry/record-decoder.ts";
+import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.ts";
+import type { SearchBounds } from "../../admin/search/search-records.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { filterOf } from "../filter-options.ts";
+import { note, print, printJson } from "../output/output.ts";
+import { ProgressLine } from "../output/progress-line.ts";
+import { patientRegistry, type RegistryChoice, requireRegistry } from "../which-registry.ts";
+import { type CommonOptions, withAdmin } from "../with-admin.ts";
+import { groupsText, letterJson, letterText, reportText } from "./text.ts";
 
 export interface SelectionOptions extends CommonOptions, RegistryChoice, RecordFilter {
   readonly error?: string;
@@ -166,11 +166,11 @@ async function correctionOf(options: ResendCommandOptions): Promise<Correction |
           throw new Failure(`--value-file ${valueFile} cannot be read: ${messageOf(error)}`, "", ExitCode.usage);
         });
   if (schema === undefined) {
-    const { SchemaRegistry } = await import("../../admin/registry/schema-registry.js");
+    const { SchemaRegistry } = await import("../../admin/registry/schema-registry.ts");
     const access = await patientRegistry(options);
     return { value, hasSchemaId: false, isRaw: raw, registry: access && new SchemaRegistry(access) };
   }
-  const { recordEncoder } = await import("../../admin/registry/record-encoder.js");
+  const { recordEncoder } = await import("../../admin/registry/record-encoder.ts");
   const encode = await recordEncoder(await requireRegistry(options), { schema });
   return { value: encode({ key: null, value }, "the correction").value, hasSchemaId: true };
 }

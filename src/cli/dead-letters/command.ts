@@ -1,17 +1,17 @@
 import { Command, Option } from "commander";
-import { HEADER_ROLES } from "../../admin/dead-letters/formats.js";
-import { ledgerTopic, MAX_PREFIX_CHARS } from "../../admin/dead-letters/ledger-names.js";
-import { CONTENT_SOURCES, type LetterPlace, parsePlace } from "../../admin/dead-letters/reports.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { addFilterOptions } from "../filter-options.js";
-import { each, formatOption, nonEmpty, schemaRegistryOption, topicName, topicNameIn, wholeNumber } from "../options.js";
-import { print } from "../output/output.js";
-import { addCommonOptions } from "../with-admin.js";
-import type { ResendCommandOptions, SelectionOptions, ShowOptions } from "./actions.js";
+import { HEADER_ROLES } from "../../admin/dead-letters/formats.ts";
+import { ledgerTopic, MAX_PREFIX_CHARS } from "../../admin/dead-letters/ledger-names.ts";
+import { CONTENT_SOURCES, type LetterPlace, parsePlace } from "../../admin/dead-letters/reports.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { addFilterOptions } from "../filter-options.ts";
+import { each, formatOption, nonEmpty, schemaRegistryOption, topicName, topicNameIn, wholeNumber } from "../options.ts";
+import { print } from "../output/output.ts";
+import { addCommonOptions } from "../with-admin.ts";
+import type { ResendCommandOptions, SelectionOptions, ShowOptions } from "./actions.ts";
 
 export function define(): Command {
   const dlq = new Command("dlq").description("group dead letters by error, and send them back to their origin");
-  const actions = () => import("./actions.js");
+  const actions = () => import("./actions.ts");
   addSelection(dlq.command("list"))
     .description("count the dead letters by error")
     .addHelpText("after", "\nExample:\n  holdfast dlq list orders-dlt")

@@ -1,5 +1,5 @@
-import { errorGroup, originText, ownHeaders } from "../../admin/dead-letters/context.js";
-import type { Content, DeadLetter } from "../../admin/dead-letters/originals.js";
+import { errorGroup, originText, ownHeaders } from "../../admin/dead-letters/context.ts";
+import type { Content, DeadLetter } from "../../admin/dead-letters/originals.ts";
 import {
   type ErrorGroup,
   type LetterState,
@@ -7,11 +7,11 @@ import {
   type ResendReport,
   reportLines,
   STATE_NAMES,
-} from "../../admin/dead-letters/reports.js";
-import type { DecodedRecord } from "../../admin/registry/record-decoder.js";
-import { formatTimestamp } from "../../console/moment.js";
-import { table } from "../output/output.js";
-import { textOrBase64, withDecoded, withExactTimestamp } from "../output/record-text.js";
+} from "../../admin/dead-letters/reports.ts";
+import type { DecodedRecord } from "../../admin/registry/record-decoder.ts";
+import { formatTimestamp } from "../../console/moment.ts";
+import { table } from "../output/output.ts";
+import { textOrBase64, withDecoded, withExactTimestamp } from "../output/record-text.ts";
 
 type DecodedContent = Content & { readonly decoded: DecodedRecord };
 

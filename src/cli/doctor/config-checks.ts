@@ -1,24 +1,24 @@
 // What Holdfast would make of Apache Kafka's configs, whether they come from a running broker or from its files.
-import { brokerDefinitions, type Definitions, dynamicOnlyDefinitions } from "../../core/config/catalogue.js";
-import { isFixedWhileRunning } from "../../core/config/config-rules.js";
-import { defaultReplicationFactor, defaultText } from "../../core/config/defaults.js";
-import type { ConfigDefinition } from "../../core/config/definition.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { type ConfigProblem, type ConfigSources, nodeConfigFrom } from "../../core/config/node-config-from.js";
+import { brokerDefinitions, type Definitions, dynamicOnlyDefinitions } from "../../core/config/catalogue.ts";
+import { isFixedWhileRunning } from "../../core/config/config-rules.ts";
+import { defaultReplicationFactor, defaultText } from "../../core/config/defaults.ts";
+import type { ConfigDefinition } from "../../core/config/definition.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { type ConfigProblem, type ConfigSources, nodeConfigFrom } from "../../core/config/node-config-from.ts";
 import {
   describeUnappliedConfigs,
   findUnappliedConfigs,
   STORED_ACCESS_REMEDY,
-} from "../../core/config/security/stored-access.js";
-import { type BrokerOverrides, type Overrides, usableText } from "../../core/config/settings.js";
-import { baseConfigName, brokerSynonyms } from "../../core/config/synonyms.js";
-import { describeIgnoredConfigs } from "../../core/config/unsupported.js";
-import { parseValue } from "../../core/config/values.js";
-import { unsupportedFeatures } from "../../core/metadata/feature-levels.js";
-import type { FeaturesImage } from "../../core/metadata/image.js";
-import { metadataVersionName } from "../../core/metadata/release-versions.js";
-import { setTimeouts, timeoutCosts } from "../../core/raft/liveness-times.js";
-import { finding, type MoveFinding, startObstacle } from "./verdict.js";
+} from "../../core/config/security/stored-access.ts";
+import { type BrokerOverrides, type Overrides, usableText } from "../../core/config/settings.ts";
+import { baseConfigName, brokerSynonyms } from "../../core/config/synonyms.ts";
+import { describeIgnoredConfigs } from "../../core/config/unsupported.ts";
+import { parseValue } from "../../core/config/values.ts";
+import { unsupportedFeatures } from "../../core/metadata/feature-levels.ts";
+import type { FeaturesImage } from "../../core/metadata/image.ts";
+import { metadataVersionName } from "../../core/metadata/release-versions.ts";
+import { setTimeouts, timeoutCosts } from "../../core/raft/liveness-times.ts";
+import { finding, type MoveFinding, startObstacle } from "./verdict.ts";
 
 const ZOOKEEPER = finding(
   "obstacle",

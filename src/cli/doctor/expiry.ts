@@ -1,16 +1,16 @@
 import { statSync } from "node:fs";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { ImageConfigs } from "../../core/metadata/image-configs.js";
-import type { Ports } from "../../core/ports/index.js";
-import { maxTimestamp } from "../../core/protocol/records/batch.js";
-import { wouldExpireMuch } from "../../core/server/broker/adoption.js";
-import { segmentFiles } from "../../core/server/recovery/log-walk.js";
-import { scanSegment } from "../../core/server/recovery/segment-scan.js";
-import { listStoredLogs } from "../../core/server/recovery/stored-logs.js";
-import { sizeAndAgeOf } from "../../core/storage/deletion/retention-limits.js";
-import { readBytes, readVersionStamp } from "../../core/storage/directories/meta-properties.js";
-import { finding, located, type MoveFinding } from "./verdict.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { ImageConfigs } from "../../core/metadata/image-configs.ts";
+import type { Ports } from "../../core/ports/index.ts";
+import { maxTimestamp } from "../../core/protocol/records/batch.ts";
+import { wouldExpireMuch } from "../../core/server/broker/adoption.ts";
+import { segmentFiles } from "../../core/server/recovery/log-walk.ts";
+import { scanSegment } from "../../core/server/recovery/segment-scan.ts";
+import { listStoredLogs } from "../../core/server/recovery/stored-logs.ts";
+import { sizeAndAgeOf } from "../../core/storage/deletion/retention-limits.ts";
+import { readBytes, readVersionStamp } from "../../core/storage/directories/meta-properties.ts";
+import { finding, located, type MoveFinding } from "./verdict.ts";
 
 const TIME_ENTRY_BYTES = 12;
 

@@ -1,5 +1,5 @@
-import { describeUnusedFile, isMissed, type UnusedFile } from "../container/unused-files.js";
-import { finding, type MoveFinding } from "./verdict.js";
+import { describeUnusedFile, isMissed, type UnusedFile } from "../container/unused-files.ts";
+import { finding, type MoveFinding } from "./verdict.ts";
 
 const REMEDIES: Readonly<Record<UnusedFile["kind"], string>> = {
   "broker config":

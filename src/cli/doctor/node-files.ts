@@ -1,36 +1,36 @@
-import { describeDiskError } from "../../core/base/system-error.js";
-import { groupDefinitions, topicDefinitions } from "../../core/config/catalogue.js";
-import { ConfigRules } from "../../core/config/config-rules.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { describeUnusableStores, STORED_ACCESS_REMEDY } from "../../core/config/security/stored-access.js";
-import { NO_OVERRIDES, type Overrides } from "../../core/config/settings.js";
-import { ConfigResource, type MetadataImage, parseConfigKey } from "../../core/metadata/image.js";
-import { ImageConfigs } from "../../core/metadata/image-configs.js";
-import { DiskError, type Ports } from "../../core/ports/index.js";
-import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import { describeDiskError } from "../../core/base/system-error.ts";
+import { groupDefinitions, topicDefinitions } from "../../core/config/catalogue.ts";
+import { ConfigRules } from "../../core/config/config-rules.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { describeUnusableStores, STORED_ACCESS_REMEDY } from "../../core/config/security/stored-access.ts";
+import { NO_OVERRIDES, type Overrides } from "../../core/config/settings.ts";
+import { ConfigResource, type MetadataImage, parseConfigKey } from "../../core/metadata/image.ts";
+import { ImageConfigs } from "../../core/metadata/image-configs.ts";
+import { DiskError, type Ports } from "../../core/ports/index.ts";
+import { ProtocolError } from "../../core/protocol/protocol-error.ts";
 import {
   ALLOW_WEAKER_ACCESS,
   compareProtection,
   WEAKER_ACCESS_REMEDY,
-} from "../../core/security/recorded-protection.js";
-import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.js";
-import { checkAdoptable } from "../../core/storage/directories/directory-owner.js";
-import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
-import { StorageError } from "../../core/storage/storage-error.js";
-import type { Seed, SeedGroup } from "../../embedded/seed/seed-file.js";
-import { kafkaDefaults } from "../../embedded/switching/kafka-defaults.js";
-import { Failure } from "../../runtime/failure.js";
-import { TlsContexts } from "../../runtime/network/tls-contexts.js";
-import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
-import { checkClusterId } from "../../runtime/process/format-command.js";
-import type { ServeOptions } from "../../runtime/process/node-process.js";
-import { readConfigSources } from "../../runtime/process/properties-file.js";
-import { StartFailure } from "../../runtime/process/start-failure.js";
-import { RELEASE } from "../../runtime/release.js";
-import { clusterIdInEnvironment } from "../commands/serve.js";
-import { takeSeed } from "../container/container-seed.js";
-import { applyImageDefaults, type ContainerCommand } from "../container/serve-container.js";
-import { readOnlyPorts } from "../recovery/stopped-nodes.js";
+} from "../../core/security/recorded-protection.ts";
+import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.ts";
+import { checkAdoptable } from "../../core/storage/directories/directory-owner.ts";
+import { readMetaProperties } from "../../core/storage/directories/meta-properties.ts";
+import { StorageError } from "../../core/storage/storage-error.ts";
+import type { Seed, SeedGroup } from "../../embedded/seed/seed-file.ts";
+import { kafkaDefaults } from "../../embedded/switching/kafka-defaults.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { TlsContexts } from "../../runtime/network/tls-contexts.ts";
+import { TlsSettingError } from "../../runtime/network/tls-setting-error.ts";
+import { checkClusterId } from "../../runtime/process/format-command.ts";
+import type { ServeOptions } from "../../runtime/process/node-process.ts";
+import { readConfigSources } from "../../runtime/process/properties-file.ts";
+import { StartFailure } from "../../runtime/process/start-failure.ts";
+import { RELEASE } from "../../runtime/release.ts";
+import { clusterIdInEnvironment } from "../commands/serve.ts";
+import { takeSeed } from "../container/container-seed.ts";
+import { applyImageDefaults, type ContainerCommand } from "../container/serve-container.ts";
+import { readOnlyPorts } from "../recovery/stopped-nodes.ts";
 import {
   checkDefaults,
   checkDynamicConfigs,
@@ -38,12 +38,12 @@ import {
   checkResourceConfigs,
   checkScramClients,
   checkStaticConfigs,
-} from "./config-checks.js";
-import { checkExpiry } from "./expiry.js";
-import { judgeUnusedFiles } from "./mounted-files.js";
-import { checkOwnAccess } from "./own-access.js";
-import { checkPermissions } from "./permissions.js";
-import { finding, located, type MoveFinding, startObstacle } from "./verdict.js";
+} from "./config-checks.ts";
+import { checkExpiry } from "./expiry.ts";
+import { judgeUnusedFiles } from "./mounted-files.ts";
+import { checkOwnAccess } from "./own-access.ts";
+import { checkPermissions } from "./permissions.ts";
+import { finding, located, type MoveFinding, startObstacle } from "./verdict.ts";
 
 /** Checks what `holdfast serve` would find with the same options. Changes no file, and takes no lock. */
 export async function checkNodeFiles(

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodeConfigFrom } from "../../core/config/node-config-from.js";
-import { parseProperties } from "../../core/config/properties.js";
-import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.js";
-import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../core/metadata/acls.js";
-import { emptyImage } from "../../core/metadata/image.js";
-import { checkOwnAccess } from "./own-access.js";
+import { nodeConfigFrom } from "../../core/config/node-config-from.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.ts";
+import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../core/metadata/acls.ts";
+import { emptyImage } from "../../core/metadata/image.ts";
+import { checkOwnAccess } from "./own-access.ts";
 
 const jaas = (stored: string) =>
   `listener.name.c.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="pw" user_node="${stored}";`;

@@ -1,15 +1,15 @@
 // Checks whether the cluster would admit the node itself. Otherwise it starts, but never becomes ready.
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "../../core/config/security/login-settings.js";
-import type { SaslSettings } from "../../core/config/security/mechanisms/mechanism.js";
-import { plainUsers } from "../../core/config/security/mechanisms/passwords.js";
-import { findMechanism } from "../../core/config/security/mechanisms/registry.js";
-import { ACL_WILDCARD, AclOperation, AclResource, CLUSTER_NAME } from "../../core/metadata/acls.js";
-import { MetadataDelta } from "../../core/metadata/delta.js";
-import { emptyImage, type MetadataImage } from "../../core/metadata/image.js";
-import { createAuthorizer, type StandardAuthorizer } from "../../core/security/authorizer.js";
-import { userPrincipal } from "../../core/security/principal.js";
-import { finding, type MoveFinding } from "./verdict.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "../../core/config/security/login-settings.ts";
+import type { SaslSettings } from "../../core/config/security/mechanisms/mechanism.ts";
+import { plainUsers } from "../../core/config/security/mechanisms/passwords.ts";
+import { findMechanism } from "../../core/config/security/mechanisms/registry.ts";
+import { ACL_WILDCARD, AclOperation, AclResource, CLUSTER_NAME } from "../../core/metadata/acls.ts";
+import { MetadataDelta } from "../../core/metadata/delta.ts";
+import { emptyImage, type MetadataImage } from "../../core/metadata/image.ts";
+import { createAuthorizer, type StandardAuthorizer } from "../../core/security/authorizer.ts";
+import { userPrincipal } from "../../core/security/principal.ts";
+import { finding, type MoveFinding } from "./verdict.ts";
 
 const RIGHTS_REMEDY = 'Name it in super.users, whose entries are separated by ";".';
 

@@ -1,8 +1,8 @@
 import { accessSync, constants, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { counted } from "../../core/base/text.js";
-import { mayBeReadOnly } from "../../runtime/disk/disk.js";
-import { finding, type MoveFinding } from "./verdict.js";
+import { counted } from "../../core/base/text.ts";
+import { mayBeReadOnly } from "../../runtime/disk/disk.ts";
+import { finding, type MoveFinding } from "./verdict.ts";
 
 const { R_OK, W_OK, X_OK } = constants;
 

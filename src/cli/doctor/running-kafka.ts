@@ -1,10 +1,10 @@
-import type { Admin } from "../../admin/admin.js";
-import { fetchAnswers, type KafkaAnswers, type Values } from "../../admin/kafka-answers.js";
-import { counted } from "../../core/base/text.js";
-import { brokerDefinitions, topicDefinitions } from "../../core/config/catalogue.js";
-import { isSecret } from "../../core/config/problems.js";
-import { describeUnknownConfig } from "../../core/config/unsupported.js";
-import { KRAFT_VERSION, METADATA_VERSION } from "../../core/metadata/feature-levels.js";
+import type { Admin } from "../../admin/admin.ts";
+import { fetchAnswers, type KafkaAnswers, type Values } from "../../admin/kafka-answers.ts";
+import { counted } from "../../core/base/text.ts";
+import { brokerDefinitions, topicDefinitions } from "../../core/config/catalogue.ts";
+import { isSecret } from "../../core/config/problems.ts";
+import { describeUnknownConfig } from "../../core/config/unsupported.ts";
+import { KRAFT_VERSION, METADATA_VERSION } from "../../core/metadata/feature-levels.ts";
 import {
   checkDefaults,
   checkDynamicConfigs,
@@ -12,8 +12,8 @@ import {
   checkResourceConfigs,
   checkScramClients,
   checkStaticConfigs,
-} from "./config-checks.js";
-import { finding, located, type MoveFinding } from "./verdict.js";
+} from "./config-checks.ts";
+import { finding, located, type MoveFinding } from "./verdict.ts";
 
 const HIDDEN = "[hidden]";
 

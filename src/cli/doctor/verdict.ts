@@ -1,7 +1,7 @@
-import { counted } from "../../core/base/text.js";
-import { withCommandPrefix } from "../invocation.js";
-import { printable } from "../output/damage-text.js";
-import { print, printJson } from "../output/output.js";
+import { counted } from "../../core/base/text.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { printable } from "../output/damage-text.ts";
+import { print, printJson } from "../output/output.ts";
 
 /** One result of checking a move from Apache Kafka. */
 export interface MoveFinding {

@@ -1,10 +1,10 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { isJson } from "../../schemas/json-text.js";
-import type { FieldOutline, Outline } from "../../schemas/outline.js";
-import type { HeaderClues } from "./csv-layout.js";
-import { CsvNumbers, type DecimalMark } from "./csv-numbers.js";
-import { CsvSerials, type DateSystem } from "./csv-serials.js";
-import { CsvTimes, type DateOrder } from "./csv-times.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { isJson } from "../../schemas/json-text.ts";
+import type { FieldOutline, Outline } from "../../schemas/outline.ts";
+import type { HeaderClues } from "./csv-layout.ts";
+import { CsvNumbers, type DecimalMark } from "./csv-numbers.ts";
+import { CsvSerials, type DateSystem } from "./csv-serials.ts";
+import { CsvTimes, type DateOrder } from "./csv-times.ts";
 
 /** The options that say how a table writes its values. */
 export interface CellOptions {

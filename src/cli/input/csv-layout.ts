@@ -1,5 +1,5 @@
 import { CsvError, parse } from "csv-parse/sync";
-import { Failure } from "../../runtime/failure.js";
+import { Failure } from "../../runtime/failure.ts";
 
 /** Position and format of the table in a CSV file. */
 export interface CsvLayout {

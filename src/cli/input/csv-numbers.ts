@@ -1,4 +1,4 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 export const DECIMAL_MARKS = [".", ","] as const;
 export type DecimalMark = (typeof DECIMAL_MARKS)[number];

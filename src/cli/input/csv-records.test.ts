@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatRow, markText, RECORD_COLUMNS } from "../../admin/spreadsheet-text.js";
-import { SeededRandom } from "../../core/base/random.js";
-import { type CsvFormat, recordsOfCsv } from "./csv-records.js";
-import { cut, inputOf } from "./input.test.support.js";
+import { formatRow, markText, RECORD_COLUMNS } from "../../admin/spreadsheet-text.ts";
+import { SeededRandom } from "../../core/base/random.ts";
+import { type CsvFormat, recordsOfCsv } from "./csv-records.ts";
+import { cut, inputOf } from "./input.test.support.ts";
 
 type Given = Partial<Pick<CsvFormat, "separator" | "keyColumn" | "keyFormat" | "maxBytes">>;
 

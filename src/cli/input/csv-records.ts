@@ -1,14 +1,14 @@
-import { RECORD_COLUMNS, unmarkText } from "../../admin/spreadsheet-text.js";
-import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
-import { counted } from "../../core/base/text.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Outline } from "../../schemas/outline.js";
-import { type CellOptions, CsvFields, headerClues } from "./csv-fields.js";
-import { type CsvLayout, detectLayout, separatorName } from "./csv-layout.js";
-import { type CsvRow, CsvTable } from "./csv-table.js";
-import { withEnd } from "./input-encoding.js";
-import { type KeyFormat, keyBytes } from "./number-keys.js";
+import { RECORD_COLUMNS, unmarkText } from "../../admin/spreadsheet-text.ts";
+import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { counted } from "../../core/base/text.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Outline } from "../../schemas/outline.ts";
+import { type CellOptions, CsvFields, headerClues } from "./csv-fields.ts";
+import { type CsvLayout, detectLayout, separatorName } from "./csv-layout.ts";
+import { type CsvRow, CsvTable } from "./csv-table.ts";
+import { withEnd } from "./input-encoding.ts";
+import { type KeyFormat, keyBytes } from "./number-keys.ts";
 
 /** How cells become records. Other formats of input use only `outline`, `encode` and `onNote`. */
 export interface CsvOptions extends CellOptions {

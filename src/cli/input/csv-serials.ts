@@ -1,4 +1,4 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /** What a number in a date column counts from: a spreadsheet's first day, or 1970 as in Avro. */
 export const DATE_SYSTEMS = ["1900", "1904", "1970"] as const;

@@ -1,6 +1,6 @@
 import { CsvError, type Parser, parse } from "csv-parse";
-import { Failure } from "../../runtime/failure.js";
-import { type CsvLayout, countLines, LINE_ENDS, separatorName } from "./csv-layout.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type CsvLayout, countLines, LINE_ENDS, separatorName } from "./csv-layout.ts";
 
 /** A table row and the line number at which it starts. */
 export interface CsvRow {

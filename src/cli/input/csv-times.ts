@@ -1,5 +1,5 @@
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { parseIsoDate } from "../../schemas/iso-times.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { parseIsoDate } from "../../schemas/iso-times.ts";
 
 export const DATE_ORDERS = ["dmy", "mdy"] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];

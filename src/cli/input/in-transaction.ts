@@ -1,7 +1,7 @@
-import { DeniedFailure } from "../../admin/access/rights.js";
-import type { ProducerTransaction } from "../../admin/records/producer-transaction.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { StopSignals } from "../launch/stop-signals.js";
+import { DeniedFailure } from "../../admin/access/rights.ts";
+import type { ProducerTransaction } from "../../admin/records/producer-transaction.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { StopSignals } from "../launch/stop-signals.ts";
 
 /** Yields the given batches, but throws when a signal stops the command. */
 export type Stoppable = <T>(batches: AsyncIterable<T> | Iterable<T>) => AsyncGenerator<T>;

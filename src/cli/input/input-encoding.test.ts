@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { cut, inputOf } from "./input.test.support.js";
-import { type EncodingOptions, toUtf8 } from "./input-encoding.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { cut, inputOf } from "./input.test.support.ts";
+import { type EncodingOptions, toUtf8 } from "./input-encoding.ts";
 
 type Options = Pick<EncodingOptions, "form"> & { readonly encoding?: string };
 

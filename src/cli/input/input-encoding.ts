@@ -1,6 +1,6 @@
-import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
-import { markedEncoding } from "../../core/config/file-text.js";
-import { Failure } from "../../runtime/failure.js";
+import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { markedEncoding } from "../../core/config/file-text.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /** Format of the input: lines of arbitrary bytes, JSON records, plain JSON values, or a table. */
 export type InputFormat = "text" | "json" | "json-values" | "csv";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { allOf, cut, inputOf } from "./input.test.support.js";
-import { linesOf } from "./input-lines.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { allOf, cut, inputOf } from "./input.test.support.ts";
+import { linesOf } from "./input-lines.ts";
 
 const read = (chunks: readonly Uint8Array[]): Promise<Uint8Array[]> =>
   allOf(linesOf(inputOf(...chunks), { maxBytes: 1000, limitName: "the limit" }));

@@ -1,5 +1,5 @@
-import { concatBytes } from "../../core/base/bytes.js";
-import { Failure } from "../../runtime/failure.js";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;

@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../../core/base/random.js";
+import type { SeededRandom } from "../../core/base/random.ts";
 
 /** Reads an input to its end, and returns the elements of all batches. */
 export async function allOf<T>(batches: AsyncIterable<readonly T[]>): Promise<T[]> {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { allOf, cut, inputOf } from "./input.test.support.js";
-import { jsonValuesOf } from "./json-values.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { allOf, cut, inputOf } from "./input.test.support.ts";
+import { jsonValuesOf } from "./json-values.ts";
 
 async function read(...chunks: readonly (string | Uint8Array)[]): Promise<(readonly [line: number, text: string])[]> {
   const values = await allOf(jsonValuesOf(inputOf(...chunks), 1000));

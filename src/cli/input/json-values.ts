@@ -1,5 +1,5 @@
-import { concatBytes } from "../../core/base/bytes.js";
-import { Failure } from "../../runtime/failure.js";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /**
  * The bytes of one JSON value in the input. They are not parsed yet, so the value may be invalid.

@@ -1,4 +1,4 @@
-import { Failure } from "../../runtime/failure.js";
+import { Failure } from "../../runtime/failure.ts";
 
 /**
  * Key formats. Text is used unchanged; numbers are big-endian, as in Kafka's `IntegerSerializer`

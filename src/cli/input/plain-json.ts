@@ -1,8 +1,8 @@
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { compactJson, isJson } from "../../schemas/json-text.js";
-import { parseJsonTree } from "../../schemas/json-tree.js";
-import type { Outline } from "../../schemas/outline.js";
-import { type JsonValue, jsonValuesOf } from "./json-values.js";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { compactJson, isJson } from "../../schemas/json-text.ts";
+import { parseJsonTree } from "../../schemas/json-tree.ts";
+import type { Outline } from "../../schemas/outline.ts";
+import { type JsonValue, jsonValuesOf } from "./json-values.ts";
 
 const ARRAY = 91;
 

@@ -1,24 +1,24 @@
-import { requireTopicRight } from "../../admin/access/topic-rights.js";
-import type { Admin } from "../../admin/admin.js";
-import { recordPorts } from "../../admin/client/record-ports.js";
-import { describeConfigs, type Resource } from "../../admin/configs.js";
-import type { ProducerTransaction } from "../../admin/records/producer-transaction.js";
-import { RecordSender, type SentBatch } from "../../admin/records/record-sender.js";
-import type { RecordSchemas } from "../../admin/registry/record-encoder.js";
-import { parseAssignment } from "../../admin/topics/assignments.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure } from "../../runtime/failure.js";
-import { ACKS, CODECS, type ProduceOptions } from "../commands/produce.js";
-import { counted, note, print, printJson } from "../output/output.js";
-import { ProgressLine } from "../output/progress-line.js";
-import { textOrBase64, withDecoded } from "../output/record-text.js";
-import { withAdmin } from "../with-admin.js";
-import { readChecked } from "./checked-input.js";
-import type { LineLimits } from "./input-lines.js";
-import { keyBytes } from "./number-keys.js";
-import { recordsOf } from "./record-input.js";
-import { type LineFormat, parseLineRecord } from "./record-lines.js";
+import { requireTopicRight } from "../../admin/access/topic-rights.ts";
+import type { Admin } from "../../admin/admin.ts";
+import { recordPorts } from "../../admin/client/record-ports.ts";
+import { describeConfigs, type Resource } from "../../admin/configs.ts";
+import type { ProducerTransaction } from "../../admin/records/producer-transaction.ts";
+import { RecordSender, type SentBatch } from "../../admin/records/record-sender.ts";
+import type { RecordSchemas } from "../../admin/registry/record-encoder.ts";
+import { parseAssignment } from "../../admin/topics/assignments.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { ACKS, CODECS, type ProduceOptions } from "../commands/produce.ts";
+import { counted, note, print, printJson } from "../output/output.ts";
+import { ProgressLine } from "../output/progress-line.ts";
+import { textOrBase64, withDecoded } from "../output/record-text.ts";
+import { withAdmin } from "../with-admin.ts";
+import { readChecked } from "./checked-input.ts";
+import type { LineLimits } from "./input-lines.ts";
+import { keyBytes } from "./number-keys.ts";
+import { recordsOf } from "./record-input.ts";
+import { type LineFormat, parseLineRecord } from "./record-lines.ts";
 
 type Batches = AsyncIterable<RecordInput[]> | Iterable<RecordInput[]>;
 
@@ -59,8 +59,8 @@ export async function produce(topic: string, values: readonly string[], options:
 async function loadSchemas(options: ProduceOptions): Promise<RecordSchemas | undefined> {
   if (options.schema === undefined && options.keySchema === undefined) return undefined;
   const [{ requireRegistry }, { recordSchemas }] = await Promise.all([
-    import("../which-registry.js"),
-    import("../../admin/registry/record-encoder.js"),
+    import("../which-registry.ts"),
+    import("../../admin/registry/record-encoder.ts"),
   ]);
   return recordSchemas(await requireRegistry(options), options);
 }
@@ -73,8 +73,8 @@ async function sendInTransaction(
   batches: Batches,
 ): Promise<void> {
   const [{ ProducerTransaction }, { runInTransaction }] = await Promise.all([
-    import("../../admin/records/producer-transaction.js"),
-    import("./in-transaction.js"),
+    import("../../admin/records/producer-transaction.ts"),
+    import("./in-transaction.ts"),
   ]);
   const transaction = new ProducerTransaction(admin, transactionalId);
   const run = new ProduceRun(admin, topic, options, transaction);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Failure } from "../../runtime/failure.js";
-import { type Codec, createCodec } from "../../schemas/codec.js";
-import { inputOf } from "./input.test.support.js";
-import { type RecordInputOptions, recordsOf } from "./record-input.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type Codec, createCodec } from "../../schemas/codec.ts";
+import { inputOf } from "./input.test.support.ts";
+import { type RecordInputOptions, recordsOf } from "./record-input.ts";
 
 /** Returns the values before the first error, decoded if there is a schema, then the error and the notes. */
 async function read(text: string | string[], codec: Codec | null, given: Partial<RecordInputOptions> = {}) {

@@ -4,16 +4,16 @@ import {
   parseJsonPartition,
   parseJsonRecord,
   resemblesJsonRecord,
-} from "../../admin/records/json-record.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure } from "../../runtime/failure.js";
-import { counted } from "../output/output.js";
-import type { CsvOptions } from "./csv-records.js";
-import { ENCODING_ADVICE, type InputFormat, toUtf8 } from "./input-encoding.js";
-import { type LineLimits, linesOf } from "./input-lines.js";
-import { jsonValuesOf } from "./json-values.js";
-import { onOneLine, plainValuesOf } from "./plain-json.js";
-import { type LineFormat, parseLineRecord } from "./record-lines.js";
+} from "../../admin/records/json-record.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { counted } from "../output/output.ts";
+import type { CsvOptions } from "./csv-records.ts";
+import { ENCODING_ADVICE, type InputFormat, toUtf8 } from "./input-encoding.ts";
+import { type LineLimits, linesOf } from "./input-lines.ts";
+import { jsonValuesOf } from "./json-values.ts";
+import { onOneLine, plainValuesOf } from "./plain-json.ts";
+import { type LineFormat, parseLineRecord } from "./record-lines.ts";
 
 export interface RecordInputOptions extends CsvOptions {
   readonly form: InputFormat;
@@ -48,7 +48,7 @@ export async function* recordsOf(
     const values = plainValuesOf(text, limits.maxBytes, takesLists ?? "no", onNote);
     yield* recordsOfParts(values, options, (value) => parseLineRecord(onOneLine(value), format));
   } else {
-    const { recordsOfCsv } = await import("./csv-records.js");
+    const { recordsOfCsv } = await import("./csv-records.ts");
     yield* recordsOfCsv(text, { ...options, ...format, maxBytes: limits.maxBytes });
   }
 }

@@ -1,6 +1,6 @@
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure } from "../../runtime/failure.js";
-import { type KeyFormat, keyBytes } from "./number-keys.js";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { type KeyFormat, keyBytes } from "./number-keys.ts";
 
 export interface LineFormat {
   /** Key for records that do not specify one. */

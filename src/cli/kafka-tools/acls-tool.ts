@@ -1,10 +1,10 @@
-import { OPERATIONS } from "../../admin/access/acl-operations.js";
-import { type Acl, createAcls, deleteAcls, describeAcls } from "../../admin/access/acls.js";
-import type { Admin } from "../../admin/admin.js";
-import { Failure } from "../../runtime/failure.js";
-import { note, print } from "../output/output.js";
-import { type Arguments, choose, type Tool, usage } from "./arguments.js";
-import { CONNECTION_OPTIONS, withCluster } from "./connection.js";
+import { OPERATIONS } from "../../admin/access/acl-operations.ts";
+import { type Acl, createAcls, deleteAcls, describeAcls } from "../../admin/access/acls.ts";
+import type { Admin } from "../../admin/admin.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { note, print } from "../output/output.ts";
+import { type Arguments, choose, type Tool, usage } from "./arguments.ts";
+import { CONNECTION_OPTIONS, withCluster } from "./connection.ts";
 
 /** Operations by resource type. */
 type Operations = Readonly<Record<string, readonly string[]>>;

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
-import { decodeProperties } from "../../core/config/file-text.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { wholeNumber } from "../options.js";
-import { note } from "../output/output.js";
+import { decodeProperties } from "../../core/config/file-text.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { wholeNumber } from "../options.ts";
+import { note } from "../output/output.ts";
 
 export const MAX_INT = 2 ** 31 - 1;
 

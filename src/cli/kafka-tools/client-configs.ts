@@ -1,15 +1,15 @@
 // The part of kafka-configs for quotas and SCRAM passwords.
 
-import { alterQuotas, describeQuotas } from "../../admin/access/quotas.js";
-import { deletePassword, describeUsers, setPassword } from "../../admin/access/users.js";
-import type { Admin } from "../../admin/admin.js";
-import type { ConfigChange } from "../../admin/configs.js";
-import type { QuotaClient, QuotaReport } from "../../admin/reports.js";
-import { Failure } from "../../runtime/failure.js";
-import { wholeNumber } from "../options.js";
-import { print } from "../output/output.js";
-import { usage } from "./arguments.js";
-import { javaDouble } from "./java-double.js";
+import { alterQuotas, describeQuotas } from "../../admin/access/quotas.ts";
+import { deletePassword, describeUsers, setPassword } from "../../admin/access/users.ts";
+import type { Admin } from "../../admin/admin.ts";
+import type { ConfigChange } from "../../admin/configs.ts";
+import type { QuotaClient, QuotaReport } from "../../admin/reports.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { wholeNumber } from "../options.ts";
+import { print } from "../output/output.ts";
+import { usage } from "./arguments.ts";
+import { javaDouble } from "./java-double.ts";
 
 /** Like `QuotaClient`, but an undefined name matches all clients. */
 type ClientFilter = readonly { readonly type: string; readonly name: string | null | undefined }[];

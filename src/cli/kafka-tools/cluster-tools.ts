@@ -1,11 +1,11 @@
-import { fetchVersions } from "../../admin/client/broker-versions.js";
-import { unfencedBrokers } from "../../admin/client/metadata-views.js";
-import { Failure } from "../../runtime/failure.js";
-import { wholeNumber } from "../options.js";
-import { print } from "../output/output.js";
-import { type Arguments, type Tool, usage } from "./arguments.js";
-import { CONNECTION_OPTIONS, waitForBrokers, whenReachable, withCluster } from "./connection.js";
-import { clientProperties } from "./properties.js";
+import { fetchVersions } from "../../admin/client/broker-versions.ts";
+import { unfencedBrokers } from "../../admin/client/metadata-views.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { wholeNumber } from "../options.ts";
+import { print } from "../output/output.ts";
+import { type Arguments, type Tool, usage } from "./arguments.ts";
+import { CONNECTION_OPTIONS, waitForBrokers, whenReachable, withCluster } from "./connection.ts";
+import { clientProperties } from "./properties.ts";
 
 export const apiVersions: Tool = { options: CONNECTION_OPTIONS, run: printVersions };
 export const cluster: Tool = {

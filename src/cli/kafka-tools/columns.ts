@@ -1,4 +1,4 @@
-import { print } from "../output/output.js";
+import { print } from "../output/output.ts";
 
 type Cell = string | number | null | undefined;
 

@@ -1,4 +1,4 @@
-import type { Admin } from "../../admin/admin.js";
+import type { Admin } from "../../admin/admin.ts";
 import {
   alterConfigs,
   type ConfigChange,
@@ -6,13 +6,13 @@ import {
   listConfigResources,
   parseResource,
   type ResourceType,
-} from "../../admin/configs.js";
-import { topicExists } from "../../admin/lookups.js";
-import { parseProperties } from "../../core/config/properties.js";
-import { print } from "../output/output.js";
-import { type Arguments, choose, type Tool, usage } from "./arguments.js";
-import { alterClient, describeClients } from "./client-configs.js";
-import { CONNECTION_OPTIONS, withCluster } from "./connection.js";
+} from "../../admin/configs.ts";
+import { topicExists } from "../../admin/lookups.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import { print } from "../output/output.ts";
+import { type Arguments, choose, type Tool, usage } from "./arguments.ts";
+import { alterClient, describeClients } from "./client-configs.ts";
+import { CONNECTION_OPTIONS, withCluster } from "./connection.ts";
 
 /** Entity types, with the options that name an entity of each. */
 const TYPES = {

@@ -1,15 +1,15 @@
-import { Admin } from "../../admin/admin.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import { securedRuntime } from "../../admin/client/client-security.js";
-import { NotAcceptedFailure } from "../../admin/client/connection-advice.js";
-import { unfencedBrokers } from "../../admin/client/metadata-views.js";
-import { pause } from "../../admin/readiness.js";
-import { NoResponseFailure } from "../../runtime/failure.js";
-import { note } from "../output/output.js";
-import { throttleReporter } from "../output/throttle-notes.js";
-import { chosenAccess } from "../which-cluster.js";
-import type { Arguments } from "./arguments.js";
-import { clientProperties, type Properties } from "./properties.js";
+import { Admin } from "../../admin/admin.ts";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import { securedRuntime } from "../../admin/client/client-security.ts";
+import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
+import { unfencedBrokers } from "../../admin/client/metadata-views.ts";
+import { pause } from "../../admin/readiness.ts";
+import { NoResponseFailure } from "../../runtime/failure.ts";
+import { note } from "../output/output.ts";
+import { throttleReporter } from "../output/throttle-notes.ts";
+import { chosenAccess } from "../which-cluster.ts";
+import type { Arguments } from "./arguments.ts";
+import { clientProperties, type Properties } from "./properties.ts";
 
 /** As long as Kafka's admin client retries. Init containers rely on that instead of waiting for the broker. */
 const TIMEOUT_MS = 60_000;

@@ -1,11 +1,11 @@
 import { constants } from "node:os";
-import type { ReadRecord } from "../../admin/records/record-reader.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import { stopOnClosedPipe } from "../output/closed-pipe.js";
-import { note, printBytes } from "../output/output.js";
-import { type Arguments, MAX_INT } from "./arguments.js";
-import { lineFormatter } from "./line-formatter.js";
+import type { ReadRecord } from "../../admin/records/record-reader.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { stopOnClosedPipe } from "../output/closed-pipe.ts";
+import { note, printBytes } from "../output/output.ts";
+import { type Arguments, MAX_INT } from "./arguments.ts";
+import { lineFormatter } from "./line-formatter.ts";
 
 /** Prints the console consumer's records, and decides when it stops. */
 export class ConsumerOutput {

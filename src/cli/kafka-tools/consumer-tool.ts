@@ -1,21 +1,21 @@
-import { onTopic } from "../../admin/access/rights.js";
-import { requireTopicRight } from "../../admin/access/topic-rights.js";
-import { type Admin, throwIfError } from "../../admin/admin.js";
-import { GroupReader, type GroupReadOptions } from "../../admin/groups/group-reader.js";
-import { pause } from "../../admin/readiness.js";
-import { ISOLATIONS } from "../../admin/records/isolation.js";
-import { type ReadOptions, RecordReader } from "../../admin/records/record-reader.js";
-import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
-import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
-import { NoResponseFailure } from "../../runtime/failure.js";
-import { wholeNumber } from "../options.js";
-import { GapNotes } from "../output/gap-notes.js";
-import { note } from "../output/output.js";
-import { type Arguments, choose, MAX_INT, type Tool, topicPattern, usage } from "./arguments.js";
-import { CONNECTION_OPTIONS, POLL_MS, withCluster } from "./connection.js";
-import { ConsumerOutput } from "./consumer-output.js";
-import { DESERIALIZERS, FORMATTER_PROPERTIES } from "./line-formatter.js";
-import { clientProperties, type Properties } from "./properties.js";
+import { onTopic } from "../../admin/access/rights.ts";
+import { requireTopicRight } from "../../admin/access/topic-rights.ts";
+import { type Admin, throwIfError } from "../../admin/admin.ts";
+import { GroupReader, type GroupReadOptions } from "../../admin/groups/group-reader.ts";
+import { pause } from "../../admin/readiness.ts";
+import { ISOLATIONS } from "../../admin/records/isolation.ts";
+import { type ReadOptions, RecordReader } from "../../admin/records/record-reader.ts";
+import { ASSIGNORS, type Assignor } from "../../core/client/assignors.ts";
+import { ErrorCode, isRetriable } from "../../core/protocol/errors.ts";
+import { NoResponseFailure } from "../../runtime/failure.ts";
+import { wholeNumber } from "../options.ts";
+import { GapNotes } from "../output/gap-notes.ts";
+import { note } from "../output/output.ts";
+import { type Arguments, choose, MAX_INT, type Tool, topicPattern, usage } from "./arguments.ts";
+import { CONNECTION_OPTIONS, POLL_MS, withCluster } from "./connection.ts";
+import { ConsumerOutput } from "./consumer-output.ts";
+import { DESERIALIZERS, FORMATTER_PROPERTIES } from "./line-formatter.ts";
+import { clientProperties, type Properties } from "./properties.ts";
 
 const PROPERTIES = [
   ...["group.id", "auto.offset.reset", "isolation.level", "enable.auto.commit", "allow.auto.create.topics"],

@@ -1,12 +1,12 @@
-import type { Admin } from "../../admin/admin.js";
-import { describeGroup, type GroupMember } from "../../admin/groups/group-description.js";
-import { deleteGroup, deleteOffsets, type GroupListing, listGroups } from "../../admin/groups/groups.js";
-import { describeIfExists, type ExistingGroup, isRebalancing } from "../../admin/lookups.js";
-import { note, print } from "../output/output.js";
-import { type Arguments, choose, MAX_INT, type Tool } from "./arguments.js";
-import { printColumns } from "./columns.js";
-import { CONNECTION_OPTIONS, withCluster } from "./connection.js";
-import { parseTopics, RESET_OPTIONS, resetOffsets } from "./offset-resets.js";
+import type { Admin } from "../../admin/admin.ts";
+import { describeGroup, type GroupMember } from "../../admin/groups/group-description.ts";
+import { deleteGroup, deleteOffsets, type GroupListing, listGroups } from "../../admin/groups/groups.ts";
+import { describeIfExists, type ExistingGroup, isRebalancing } from "../../admin/lookups.ts";
+import { note, print } from "../output/output.ts";
+import { type Arguments, choose, MAX_INT, type Tool } from "./arguments.ts";
+import { printColumns } from "./columns.ts";
+import { CONNECTION_OPTIONS, withCluster } from "./connection.ts";
+import { parseTopics, RESET_OPTIONS, resetOffsets } from "./offset-resets.ts";
 
 type Action = (admin: Admin, groups: readonly string[], args: Arguments) => Promise<void>;
 

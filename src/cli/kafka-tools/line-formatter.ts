@@ -1,8 +1,8 @@
-import type { ReadRecord } from "../../admin/records/record-reader.js";
-import { Failure } from "../../runtime/failure.js";
-import { type Arguments, choose } from "./arguments.js";
-import { javaDouble } from "./java-double.js";
-import { lineProperties } from "./properties.js";
+import type { ReadRecord } from "../../admin/records/record-reader.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { type Arguments, choose } from "./arguments.ts";
+import { javaDouble } from "./java-double.ts";
+import { lineProperties } from "./properties.ts";
 
 /** The fields of a line, in their order. */
 const FIELDS = ["timestamp", "partition", "offset", "headers", "key", "value"] as const;

@@ -1,7 +1,7 @@
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { Failure } from "../../runtime/failure.js";
-import { usage } from "./arguments.js";
-import type { Properties } from "./properties.js";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { usage } from "./arguments.ts";
+import type { Properties } from "./properties.ts";
 
 const SEPARATORS = {
   "key.separator": "\t",

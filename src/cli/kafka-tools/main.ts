@@ -1,8 +1,8 @@
 // Stands in for Apache Kafka's scripts in the image: docs/guide/containers.md. The first argument is the script's name.
-import { exitOnClosedPipe } from "../output/closed-pipe.js";
-import { forStream } from "../output/output.js";
-import { describeError } from "../program.js";
-import { runTool } from "./tools.js";
+import { exitOnClosedPipe } from "../output/closed-pipe.ts";
+import { forStream } from "../output/output.ts";
+import { describeError } from "../program.ts";
+import { runTool } from "./tools.ts";
 
 exitOnClosedPipe();
 

@@ -1,18 +1,18 @@
 // kafka-consumer-groups --reset-offsets
 
-import type { Admin } from "../../admin/admin.js";
-import { commitOffsets, planReset, planResets, type Reset, type ResetTarget } from "../../admin/groups/groups.js";
-import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.js";
-import { describeClamped } from "../../admin/groups/saved-offsets.js";
-import { describeIfExists } from "../../admin/lookups.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import { Failure } from "../../runtime/failure.js";
-import { timeParser } from "../instant.js";
-import { integer, wholeNumber } from "../options.js";
-import { note, print } from "../output/output.js";
-import { type Arguments, MAX_INT, usage } from "./arguments.js";
-import { printColumns } from "./columns.js";
+import type { Admin } from "../../admin/admin.ts";
+import { commitOffsets, planReset, planResets, type Reset, type ResetTarget } from "../../admin/groups/groups.ts";
+import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.ts";
+import { describeClamped } from "../../admin/groups/saved-offsets.ts";
+import { describeIfExists } from "../../admin/lookups.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { decodeTextFile } from "../../core/config/file-text.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { timeParser } from "../instant.ts";
+import { integer, wholeNumber } from "../options.ts";
+import { note, print } from "../output/output.ts";
+import { type Arguments, MAX_INT, usage } from "./arguments.ts";
+import { printColumns } from "./columns.ts";
 
 const TARGETS = [
   "to-earliest",
@@ -102,7 +102,7 @@ function durationMs(text: string): number {
 /** Reads what --export prints. As in Kafka's tool, the file alone selects the partitions. */
 async function filePlanner(args: Arguments, groups: readonly string[]): Promise<Planner> {
   const { describeLeftOut, describeMissingGroup, offsetsOf, parseAllOffsets } = await import(
-    "../../admin/groups/offsets-reader.js"
+    "../../admin/groups/offsets-reader.ts"
   );
   const source = `--from-file ${args.text("from-file")}`;
   const all = parseAllOffsets(args.file("from-file", decodeTextFile), source, note);

@@ -1,11 +1,11 @@
-import { EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, offsetsAt } from "../../admin/records/partition-offsets.js";
-import { describeTopics } from "../../admin/topics/topics.js";
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import { integer, wholeNumber } from "../options.js";
-import { print } from "../output/output.js";
-import { type Arguments, choose, MAX_INT, type Tool, topicPattern, usage } from "./arguments.js";
-import { CONNECTION_OPTIONS, withCluster } from "./connection.js";
+import { EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, offsetsAt } from "../../admin/records/partition-offsets.ts";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { integer, wholeNumber } from "../options.ts";
+import { print } from "../output/output.ts";
+import { type Arguments, choose, MAX_INT, type Tool, topicPattern, usage } from "./arguments.ts";
+import { CONNECTION_OPTIONS, withCluster } from "./connection.ts";
 
 const TIMES: Record<string, number> = {
   latest: LATEST,

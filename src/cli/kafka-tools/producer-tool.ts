@@ -1,13 +1,13 @@
-import type { Admin } from "../../admin/admin.js";
-import { RecordSender } from "../../admin/records/record-sender.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { ACKS, CODECS } from "../commands/produce.js";
-import { linesOf } from "../input/input-lines.js";
-import { note } from "../output/output.js";
-import type { Arguments, Tool } from "./arguments.js";
-import { CONNECTION_OPTIONS, withCluster } from "./connection.js";
-import { lineParser, READER_PROPERTIES } from "./line-parser.js";
-import { clientProperties, lineProperties, type Properties } from "./properties.js";
+import type { Admin } from "../../admin/admin.ts";
+import { RecordSender } from "../../admin/records/record-sender.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { ACKS, CODECS } from "../commands/produce.ts";
+import { linesOf } from "../input/input-lines.ts";
+import { note } from "../output/output.ts";
+import type { Arguments, Tool } from "./arguments.ts";
+import { CONNECTION_OPTIONS, withCluster } from "./connection.ts";
+import { lineParser, READER_PROPERTIES } from "./line-parser.ts";
+import { clientProperties, lineProperties, type Properties } from "./properties.ts";
 
 const PROPERTIES = ["acks", "compression.type", "max.request.size", "max.block.ms"];
 const UNSUPPORTED = ["transactional.id", "partitioner.class", "partitioner.ignore.keys", "interceptor.classes"];

@@ -1,8 +1,8 @@
-import { readClientProperties } from "../../admin/client/client-security.js";
-import { parseAssignment } from "../../admin/topics/assignments.js";
-import { parseProperties } from "../../core/config/properties.js";
-import { wholeNumber } from "../options.js";
-import { type Arguments, choose, MAX_INT, usage } from "./arguments.js";
+import { readClientProperties } from "../../admin/client/client-security.ts";
+import { parseAssignment } from "../../admin/topics/assignments.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import { wholeNumber } from "../options.ts";
+import { type Arguments, choose, MAX_INT, usage } from "./arguments.ts";
 
 const SECURITY = /^(ssl\.|sasl\.|config\.providers)/;
 const COMMON = ["security.protocol", "client.id", "default.api.timeout.ms"];

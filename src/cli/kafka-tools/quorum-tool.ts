@@ -1,13 +1,13 @@
 // kafka-metadata-quorum describe
 
-import { parseBootstrapServers } from "../../admin/client/addresses.js";
-import { fetchQuorum, type Quorum } from "../../admin/quorum-description.js";
-import { hostPortText } from "../../core/base/network-address.js";
-import { ZERO_UUID } from "../../core/base/uuid.js";
-import { print } from "../output/output.js";
-import { type Arguments, type Tool, usage } from "./arguments.js";
-import { CONNECTION_OPTIONS, plainAddresses, runtimeFor, untilAnswered } from "./connection.js";
-import { clientProperties } from "./properties.js";
+import { parseBootstrapServers } from "../../admin/client/addresses.ts";
+import { fetchQuorum, type Quorum } from "../../admin/quorum-description.ts";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { ZERO_UUID } from "../../core/base/uuid.ts";
+import { print } from "../output/output.ts";
+import { type Arguments, type Tool, usage } from "./arguments.ts";
+import { CONNECTION_OPTIONS, plainAddresses, runtimeFor, untilAnswered } from "./connection.ts";
+import { clientProperties } from "./properties.ts";
 
 type Replica = Quorum["observers"][number];
 

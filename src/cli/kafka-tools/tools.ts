@@ -1,16 +1,16 @@
-import { RELEASE } from "../../runtime/release.js";
-import { print } from "../output/output.js";
-import { acls } from "./acls-tool.js";
-import { Arguments, type Tool, usage } from "./arguments.js";
-import { apiVersions, cluster, cub } from "./cluster-tools.js";
-import { configs } from "./configs-tool.js";
-import { consoleConsumer } from "./consumer-tool.js";
-import { consumerGroups } from "./groups-tool.js";
-import { getOffsets } from "./offsets-tool.js";
-import { consoleProducer } from "./producer-tool.js";
-import { CLIENT_HELP } from "./properties.js";
-import { metadataQuorum } from "./quorum-tool.js";
-import { topics } from "./topics-tool.js";
+import { RELEASE } from "../../runtime/release.ts";
+import { print } from "../output/output.ts";
+import { acls } from "./acls-tool.ts";
+import { Arguments, type Tool, usage } from "./arguments.ts";
+import { apiVersions, cluster, cub } from "./cluster-tools.ts";
+import { configs } from "./configs-tool.ts";
+import { consoleConsumer } from "./consumer-tool.ts";
+import { consumerGroups } from "./groups-tool.ts";
+import { getOffsets } from "./offsets-tool.ts";
+import { consoleProducer } from "./producer-tool.ts";
+import { CLIENT_HELP } from "./properties.ts";
+import { metadataQuorum } from "./quorum-tool.ts";
+import { topics } from "./topics-tool.ts";
 
 const TOOLS: ReadonlyMap<string, Tool> = new Map([
   ["cub", cub],

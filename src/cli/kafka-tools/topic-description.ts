@@ -1,11 +1,11 @@
-import type { Admin } from "../../admin/admin.js";
-import { describeConfigs } from "../../admin/configs.js";
-import type { PartitionReport, TopicReport } from "../../admin/reports.js";
-import { fetchReassignments } from "../../admin/topics/reassignments.js";
-import { fetchPartitionStates } from "../../admin/topics/replica-state.js";
-import { Failure } from "../../runtime/failure.js";
-import { note, print } from "../output/output.js";
-import type { Arguments } from "./arguments.js";
+import type { Admin } from "../../admin/admin.ts";
+import { describeConfigs } from "../../admin/configs.ts";
+import type { PartitionReport, TopicReport } from "../../admin/reports.ts";
+import { fetchReassignments } from "../../admin/topics/reassignments.ts";
+import { fetchPartitionStates } from "../../admin/topics/replica-state.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { note, print } from "../output/output.ts";
+import type { Arguments } from "./arguments.ts";
 
 const FILTERS: Record<string, (partition: PartitionReport, minIsr: number, replicationFactor: number) => boolean> = {
   "under-replicated-partitions": ({ isr }, _, replicationFactor) => isr.length < replicationFactor,

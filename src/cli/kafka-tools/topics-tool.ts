@@ -1,14 +1,14 @@
-import type { Admin } from "../../admin/admin.js";
-import type { TopicReport } from "../../admin/reports.js";
-import { parseAssignments } from "../../admin/topics/assignments.js";
-import { internalContents } from "../../admin/topics/internal-contents.js";
-import { addPartitions, createTopic, deleteTopics, describeTopics } from "../../admin/topics/topics.js";
-import { Failure } from "../../runtime/failure.js";
-import { wholeNumber } from "../options.js";
-import { print } from "../output/output.js";
-import { type Arguments, MAX_INT, type Tool, topicPattern, usage } from "./arguments.js";
-import { CONNECTION_OPTIONS, waitForBrokers, withCluster } from "./connection.js";
-import { DESCRIBE_OPTIONS, printTopic } from "./topic-description.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { TopicReport } from "../../admin/reports.ts";
+import { parseAssignments } from "../../admin/topics/assignments.ts";
+import { internalContents } from "../../admin/topics/internal-contents.ts";
+import { addPartitions, createTopic, deleteTopics, describeTopics } from "../../admin/topics/topics.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { wholeNumber } from "../options.ts";
+import { print } from "../output/output.ts";
+import { type Arguments, MAX_INT, type Tool, topicPattern, usage } from "./arguments.ts";
+import { CONNECTION_OPTIONS, waitForBrokers, withCluster } from "./connection.ts";
+import { DESCRIBE_OPTIONS, printTopic } from "./topic-description.ts";
 
 const ACTIONS = { list, describe, create, alter, delete: remove };
 const OPTIONS = [

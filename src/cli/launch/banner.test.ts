@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { stripVTControlCharacters } from "node:util";
-import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { javaSettings, newSecurity } from "../../cluster/security/cluster-security.js";
-import { parseProperties } from "../../core/config/properties.js";
-import { banner, securityLines } from "./banner.js";
+import type { LocalCluster } from "../../cluster/local-cluster.ts";
+import { javaSettings, newSecurity } from "../../cluster/security/cluster-security.ts";
+import { parseProperties } from "../../core/config/properties.ts";
+import { banner, securityLines } from "./banner.ts";
 
 test("the banner points to the story only if the console can play it", () => {
   const url = "http://127.0.0.1:4321/";

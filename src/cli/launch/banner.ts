@@ -1,11 +1,11 @@
-import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { bootstrapServersOf } from "../../cluster/plan.js";
-import type { RunningCluster } from "../../cluster/running-cluster.js";
-import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../cluster/security/cluster-security.js";
-import { ALLOWED_URLS, type OAuthSettings } from "../../cluster/security/oauth-clients.js";
-import { hostPortText } from "../../core/base/network-address.js";
-import { formatProperties } from "../../core/config/properties.js";
-import { bold, counted, dim } from "../output/output.js";
+import type { LocalCluster } from "../../cluster/local-cluster.ts";
+import { bootstrapServersOf } from "../../cluster/plan.ts";
+import type { RunningCluster } from "../../cluster/running-cluster.ts";
+import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../cluster/security/cluster-security.ts";
+import { ALLOWED_URLS, type OAuthSettings } from "../../cluster/security/oauth-clients.ts";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { formatProperties } from "../../core/config/properties.ts";
+import { bold, counted, dim } from "../output/output.ts";
 
 /** The story kills a broker, and the others can replace it only if they are a majority. */
 const BROKERS_FOR_STORY = 3;

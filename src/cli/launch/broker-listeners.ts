@@ -1,6 +1,6 @@
-import type { HttpAddress } from "../../admin/client/broker-link.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { ClusterChoice } from "../options.js";
+import type { HttpAddress } from "../../admin/client/broker-link.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ClusterChoice } from "../options.ts";
 
 export interface ListenerSelection extends ClusterChoice {
   /**
@@ -16,8 +16,8 @@ export interface ListenerSelection extends ClusterChoice {
 export async function brokerListeners(options: ListenerSelection): Promise<HttpAddress[]> {
   if (options.http !== undefined) {
     const [{ parseBootstrapServers }, { probeClock }] = await Promise.all([
-      import("../../admin/client/addresses.js"),
-      import("../../admin/clock-probe.js"),
+      import("../../admin/client/addresses.ts"),
+      import("../../admin/clock-probe.ts"),
     ]);
     // Each broker reports its own id. If a broker does not respond, its position in the list serves
     // as its id.
@@ -29,8 +29,8 @@ export async function brokerListeners(options: ListenerSelection): Promise<HttpA
     );
   }
   const [{ chosenCluster }, { requireHttp }] = await Promise.all([
-    import("../which-cluster.js"),
-    import("../../admin/event-source.js"),
+    import("../which-cluster.ts"),
+    import("../../admin/event-source.ts"),
   ]);
   const { brokers } = await chosenCluster(options);
   requireHttp(brokers.map(({ httpPort }) => httpPort));

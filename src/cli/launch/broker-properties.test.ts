@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, mock, test } from "node:test";
-import { brokerPropertiesFrom, type PropertyOptions } from "./broker-properties.js";
+import { brokerPropertiesFrom, type PropertyOptions } from "./broker-properties.ts";
 
 let scratch = "";
 const environment = { ...process.env };

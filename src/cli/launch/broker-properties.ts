@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
-import { parseAssignments } from "../../admin/topics/assignments.js";
-import type { BrokerPlan, ClusterPlan } from "../../cluster/plan.js";
-import type { Property } from "../../core/config/properties.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { DIRECTORY_PROPERTIES, RESERVED_PROPERTIES, type UpOptions } from "../commands/up.js";
-import { note } from "../output/output.js";
+import { parseAssignments } from "../../admin/topics/assignments.ts";
+import type { BrokerPlan, ClusterPlan } from "../../cluster/plan.ts";
+import type { Property } from "../../core/config/properties.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { DIRECTORY_PROPERTIES, RESERVED_PROPERTIES, type UpOptions } from "../commands/up.ts";
+import { note } from "../output/output.ts";
 
 export type PropertyOptions = Pick<UpOptions, "config" | "set" | "engine" | "dataDir"> & {
   /** Properties of a compose file, which all others override. */
@@ -38,9 +38,9 @@ export async function brokerPropertiesFrom(options: PropertyOptions): Promise<Re
 
 async function collectSources(options: PropertyOptions): Promise<Sources> {
   const [{ badEscapeReason, parseProperties }, { decodeProperties }, { environmentProperties }] = await Promise.all([
-    import("../../core/config/properties.js"),
-    import("../../core/config/file-text.js"),
-    import("../../core/config/environment.js"),
+    import("../../core/config/properties.ts"),
+    import("../../core/config/file-text.ts"),
+    import("../../core/config/environment.ts"),
   ]);
   const sources: Sources = new Map();
   for (const [name, value] of Object.entries(options.base?.properties ?? {}))
@@ -109,7 +109,7 @@ async function validateAndWarn(sources: Sources, engine: UpOptions["engine"]): P
   // Apache Kafka supports all properties and validates their combinations itself.
   if (engine === "holdfast") {
     removed.push(...(await validateTogether(sources)));
-    const ignored = (await import("../../core/config/unsupported.js")).describeIgnoredConfigs(sources.keys());
+    const ignored = (await import("../../core/config/unsupported.ts")).describeIgnoredConfigs(sources.keys());
     if (ignored !== null) note(ignored);
   }
   if (removed.length > 0) note(`Ignored environment variables: ${removed.join("; ")}.`);
@@ -121,9 +121,9 @@ async function validateAndWarn(sources: Sources, engine: UpOptions["engine"]): P
  */
 async function removeInvalidVariables(sources: Sources, engine: UpOptions["engine"]): Promise<string[]> {
   const [{ brokerDefinitions }, { parseValue }, { describeUnknownConfig }] = await Promise.all([
-    import("../../core/config/catalogue.js"),
-    import("../../core/config/values.js"),
-    import("../../core/config/unsupported.js"),
+    import("../../core/config/catalogue.ts"),
+    import("../../core/config/values.ts"),
+    import("../../core/config/unsupported.ts"),
   ]);
   const messages: string[] = [];
   const unknown = new Map<string, string[]>();
@@ -151,9 +151,9 @@ async function removeInvalidVariables(sources: Sources, engine: UpOptions["engin
  */
 async function validateTogether(sources: Sources): Promise<string[]> {
   const [{ nodeConfigFrom }, { brokerProperties }, { PROCESS_FILES: files }] = await Promise.all([
-    import("../../core/config/node-config-from.js"),
-    import("../../cluster/plan.js"),
-    import("../../runtime/process/config-files.js"),
+    import("../../core/config/node-config-from.ts"),
+    import("../../cluster/plan.ts"),
+    import("../../runtime/process/config-files.ts"),
   ]);
   const reserved = Object.entries(brokerProperties(PLAN, BROKER)).map(
     ([name, value]) => [name, { value, line: 0 }] as const,

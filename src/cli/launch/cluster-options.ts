@@ -1,12 +1,12 @@
-import { parseTopicSpec, type TopicSpec } from "../../admin/topics/topic-spec.js";
-import type { LocalClusterOptions } from "../../cluster/local-cluster.js";
-import { choosePlacement } from "../../cluster/placement.js";
-import type { ClusterSnapshot } from "../../cluster/snapshots/cluster-snapshot.js";
-import type { ClusterSeed } from "../../embedded/seed/cluster-seed.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { IsExplicit, UpOptions } from "../commands/up.js";
-import { note } from "../output/output.js";
-import { brokerPropertiesFrom, type PropertyOptions } from "./broker-properties.js";
+import { parseTopicSpec, type TopicSpec } from "../../admin/topics/topic-spec.ts";
+import type { LocalClusterOptions } from "../../cluster/local-cluster.ts";
+import { choosePlacement } from "../../cluster/placement.ts";
+import type { ClusterSnapshot } from "../../cluster/snapshots/cluster-snapshot.ts";
+import type { ClusterSeed } from "../../embedded/seed/cluster-seed.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { IsExplicit, UpOptions } from "../commands/up.ts";
+import { note } from "../output/output.ts";
+import { brokerPropertiesFrom, type PropertyOptions } from "./broker-properties.ts";
 
 const MAX_PORT = 65_535;
 
@@ -75,7 +75,7 @@ export async function clusterOptionsFrom(
     isConsolePortExplicit: isExplicit("consolePort"),
     topics,
     properties,
-    advertise: needsListeners ? (await import("./extra-listeners.js")).extraListeners(options) : [],
+    advertise: needsListeners ? (await import("./extra-listeners.ts")).extraListeners(options) : [],
     secure: options["secure=oauth"] ? "oauth" : options.secure === true,
     from,
     seed: await seedFrom(options, topics),
@@ -86,13 +86,13 @@ export async function clusterOptionsFrom(
 
 async function seedFrom({ seedFile, readyTimeout }: ClusterShape, topics: TopicSpec[]): Promise<ClusterSeed | null> {
   if (seedFile === undefined) return null;
-  const { ClusterSeed } = await import("../../embedded/seed/cluster-seed.js");
+  const { ClusterSeed } = await import("../../embedded/seed/cluster-seed.ts");
   const source = process.env.HOLDFAST_SEED_FILE === seedFile ? "HOLDFAST_SEED_FILE" : "--seed-file";
   return ClusterSeed.load(source, seedFile, { topics, readyTimeoutMs: readyTimeout * 1000 });
 }
 
 async function snapshotFrom(file: string): Promise<ClusterSnapshot> {
-  const { readSnapshotFile } = await import("../../cluster/snapshots/snapshot-file.js");
+  const { readSnapshotFile } = await import("../../cluster/snapshots/snapshot-file.ts");
   try {
     return await readSnapshotFile(file);
   } catch (error) {

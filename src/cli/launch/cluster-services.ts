@@ -1,18 +1,18 @@
 // What `up` and `exec` offer besides the brokers: the registry's port, the console and the ports file.
 import { access, constants, readFile, rm, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { consoleRegistry } from "../../admin/registry/own-registry.js";
-import type { Guardian } from "../../cluster/guardian.js";
-import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
-import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { placementOf } from "../../cluster/placement.js";
-import { type ClusterPlan, clientAddressesOf, clientPortOf } from "../../cluster/plan.js";
-import { openRegistryPort } from "../../cluster/registry/registry-port.js";
-import { clientSettings } from "../../cluster/security/cluster-security.js";
-import { replaceFile } from "../../runtime/disk/held-files.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import type { UpOptions } from "../commands/up.js";
-import { note } from "../output/output.js";
+import { consoleRegistry } from "../../admin/registry/own-registry.ts";
+import type { Guardian } from "../../cluster/guardian.ts";
+import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.ts";
+import type { LocalCluster } from "../../cluster/local-cluster.ts";
+import { placementOf } from "../../cluster/placement.ts";
+import { type ClusterPlan, clientAddressesOf, clientPortOf } from "../../cluster/plan.ts";
+import { openRegistryPort } from "../../cluster/registry/registry-port.ts";
+import { clientSettings } from "../../cluster/security/cluster-security.ts";
+import { replaceFile } from "../../runtime/disk/held-files.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import type { UpOptions } from "../commands/up.ts";
+import { note } from "../output/output.ts";
 
 /**
  * Validates the options for the console and the ports file before anything starts, so that errors
@@ -58,7 +58,7 @@ export async function startConsole(
   port = cluster.plan.consolePort,
 ): Promise<string | null> {
   if (port === null) return null;
-  const { serveConsole } = await import("../../console/server/serve.js");
+  const { serveConsole } = await import("../../console/server/serve.ts");
   const server = await serveConsole(cluster, cluster.plan.host, port, {
     readOnly,
     schemaRegistry: schemaRegistry ? { urls: schemaRegistry } : consoleRegistry(registryUrls, cluster.runtime),

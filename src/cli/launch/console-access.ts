@@ -1,11 +1,11 @@
 // The options of `holdfast console` that say how people reach it.
 
 import { Option } from "commander";
-import type { ConsoleAccess } from "../../console/server/serve.js";
-import type { IssuerOptions } from "../../console/server/team/single-sign-on.js";
-import { isLoopback } from "../../core/base/network-address.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { httpUrl, nonEmpty, wholeNumber } from "../options.js";
+import type { ConsoleAccess } from "../../console/server/serve.ts";
+import type { IssuerOptions } from "../../console/server/team/single-sign-on.ts";
+import { isLoopback } from "../../core/base/network-address.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { httpUrl, nonEmpty, wholeNumber } from "../options.ts";
 
 const SECRET_VARIABLE = "HOLDFAST_OIDC_CLIENT_SECRET";
 const SESSION_MINUTES = 720;

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
-import { identifyProcess, isAlive, type ProcessIdentity } from "../../cluster/process-identity.js";
-import { readAncestor } from "./ancestors.js";
+import { identifyProcess, isAlive, type ProcessIdentity } from "../../cluster/process-identity.ts";
+import { readAncestor } from "./ancestors.ts";
 
 /** A snapshot of a process's descendants, taken when this object is created. */
 export class Descendants {

@@ -1,20 +1,20 @@
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
-import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.js";
-import { parseAssignments } from "../../admin/topics/assignments.js";
-import { watchClientReports } from "../../cluster/client-reports.js";
-import { Guardian } from "../../cluster/guardian.js";
-import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
-import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
-import { describePlacement, placementOf } from "../../cluster/placement.js";
-import { type ClusterPlan, clientAddressesOf, clientPortOf } from "../../cluster/plan.js";
-import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
-import type { ComposeCluster } from "../../embedded/compose/compose-cluster.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { ExecOptions } from "../commands/exec.js";
-import type { IsExplicit } from "../commands/up.js";
-import { note } from "../output/output.js";
-import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.js";
+import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.ts";
+import { parseAssignments } from "../../admin/topics/assignments.ts";
+import { watchClientReports } from "../../cluster/client-reports.ts";
+import { Guardian } from "../../cluster/guardian.ts";
+import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.ts";
+import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.ts";
+import { describePlacement, placementOf } from "../../cluster/placement.ts";
+import { type ClusterPlan, clientAddressesOf, clientPortOf } from "../../cluster/plan.ts";
+import { clientPropertiesPath } from "../../cluster/security/cluster-security.ts";
+import type { ComposeCluster } from "../../embedded/compose/compose-cluster.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ExecOptions } from "../commands/exec.ts";
+import type { IsExplicit } from "../commands/up.ts";
+import { note } from "../output/output.ts";
+import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.ts";
 import {
   checkOutputs,
   openInBrowser,
@@ -22,11 +22,11 @@ import {
   reportPorts,
   serveRegistry,
   startConsole,
-} from "./cluster-services.js";
-import { withOwnCommand } from "./own-command.js";
-import { registerCluster } from "./register-cluster.js";
-import { type StopSignal, StopSignals } from "./stop-signals.js";
-import { describeEnd } from "./up-ends.js";
+} from "./cluster-services.ts";
+import { withOwnCommand } from "./own-command.ts";
+import { registerCluster } from "./register-cluster.ts";
+import { type StopSignal, StopSignals } from "./stop-signals.ts";
+import { describeEnd } from "./up-ends.ts";
 
 type Cluster = LocalCluster | InProcessCluster;
 
@@ -65,7 +65,7 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
       await registerCluster(cluster, guardian, { console: consoleUrl, registryUrls, isForCommand: true }, stop),
     );
     if (own.compose !== undefined) {
-      const { applyCluster } = await import("../../embedded/compose/apply-cluster.js");
+      const { applyCluster } = await import("../../embedded/compose/apply-cluster.ts");
       await applyCluster(own.compose, cluster, registryUrls.join(), own.topics, { note, warn: note });
     }
     return { cluster, guardian, registryUrls, consoleUrl };
@@ -99,7 +99,7 @@ export async function runExec(words: readonly string[], options: ExecOptions, is
 async function shapesOf(options: ExecOptions, isExplicit: IsExplicit): Promise<Shape[]> {
   const { compose, registryPort } = options;
   if (compose.length === 0) return [{ ...(await clusterOptionsFrom(options, null, isExplicit)), registryPort }];
-  const { onFreePorts, readComposeClusters } = await import("../../embedded/compose/compose-cluster.js");
+  const { onFreePorts, readComposeClusters } = await import("../../embedded/compose/compose-cluster.ts");
   const { clusters, notes } = readComposeClusters(
     compose,
     process.env,
@@ -138,7 +138,7 @@ function serviceVariables({ compose }: Shape, { host, advertisedHost, brokers }:
 
 async function startCluster(shape: LaunchOptions, isInProcess: boolean, stop: StopSignals): Promise<Cluster> {
   if (isInProcess) {
-    const { startInProcess } = await import("./start-in-process.js");
+    const { startInProcess } = await import("./start-in-process.ts");
     return startInProcess(shape, shape.isPortExplicit ? "exact" : "any", stop);
   }
   // The command gets the addresses from its environment, so any free ports will do, unless the user
@@ -159,7 +159,7 @@ async function runWith(
   stop: StopSignals,
 ): Promise<number> {
   // On Windows, npm and many other commands are .cmd files, which `cross-spawn` finds and quotes.
-  const [{ spawn }, { Descendants }] = await Promise.all([import("cross-spawn"), import("./descendants.js")]);
+  const [{ spawn }, { Descendants }] = await Promise.all([import("cross-spawn"), import("./descendants.ts")]);
   const [file, ...args] = words;
   const bootstrapServers = clientAddressesOf(plan);
   const env = {

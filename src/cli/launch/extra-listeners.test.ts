@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { networkInterfaces } from "node:os";
 import { test } from "node:test";
-import { brokerProperties, type ClusterPlan } from "../../cluster/plan.js";
-import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import { extraListeners } from "./extra-listeners.js";
+import { brokerProperties, type ClusterPlan } from "../../cluster/plan.ts";
+import { nodeConfigOf } from "../../core/config/node-config-from.ts";
+import { extraListeners } from "./extra-listeners.ts";
 
 const machine = {
   lo: [{ address: "127.0.0.1", family: "IPv4", internal: true }],

@@ -1,8 +1,8 @@
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
-import type { ExtraListener } from "../../cluster/plan.js";
-import { isLoopback } from "../../core/base/network-address.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import type { ExtraListener } from "../../cluster/plan.ts";
+import { isLoopback } from "../../core/base/network-address.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 export interface ListenerOptions {
   readonly listen?: string;

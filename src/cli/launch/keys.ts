@@ -1,8 +1,8 @@
-import { executeCommand, type FaultVerb } from "../../cluster/faults/faults.js";
-import type { RunningCluster } from "../../cluster/running-cluster.js";
-import { messageOf } from "../../runtime/failure.js";
-import { note } from "../output/output.js";
-import { processLine } from "./process-line.js";
+import { executeCommand, type FaultVerb } from "../../cluster/faults/faults.ts";
+import type { RunningCluster } from "../../cluster/running-cluster.ts";
+import { messageOf } from "../../runtime/failure.ts";
+import { note } from "../output/output.ts";
+import { processLine } from "./process-line.ts";
 
 const HELP = `
   1–9  select a broker, then  k kill it (SIGKILL)   r restart it   p pause it (SIGSTOP)   c continue it (SIGCONT)

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { PLACEMENT_VARIABLE } from "../../cluster/placement.js";
+import { PLACEMENT_VARIABLE } from "../../cluster/placement.ts";
 
 const PREFIX = "HOLDFAST_";
 
@@ -8,7 +8,7 @@ export async function warnAboutMisspelledVariables(command: Command): Promise<vo
   const known = [...command.options.flatMap(({ envVar }) => envVar ?? []), PLACEMENT_VARIABLE];
   const unknown = Object.keys(process.env).filter((name) => name.startsWith(PREFIX) && !known.includes(name));
   if (unknown.length === 0) return;
-  const { findSimilarName } = await import("../../core/config/similar-name.js");
+  const { findSimilarName } = await import("../../core/config/similar-name.ts");
   for (const name of unknown) {
     const meant = findSimilarName(name, known);
     if (meant !== null) command.configureOutput().writeErr?.(`${name} has no effect. Did you mean ${meant}?\n`);

@@ -1,8 +1,8 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import type { Guardian } from "../../cluster/guardian.js";
-import { asFailure } from "../../cluster/system-failure.js";
+import type { Guardian } from "../../cluster/guardian.ts";
+import { asFailure } from "../../cluster/system-failure.ts";
 
 /**
  * Runs `work` with the environment variable for a search path on which `holdfast` is this program.

@@ -1,4 +1,4 @@
-import type { ControlRequest, ProcessReport } from "../../cluster/faults/faults.js";
+import type { ControlRequest, ProcessReport } from "../../cluster/faults/faults.ts";
 
 /**
  * Returns a line that describes the state of a broker's process after the command `verb` has run.

@@ -1,9 +1,9 @@
-import { serveControl } from "../../cluster/control.js";
-import type { Guardian } from "../../cluster/guardian.js";
-import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
-import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { bootstrapServersOf } from "../../cluster/plan.js";
-import { identifyProcess } from "../../cluster/process-identity.js";
+import { serveControl } from "../../cluster/control.ts";
+import type { Guardian } from "../../cluster/guardian.ts";
+import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.ts";
+import type { LocalCluster } from "../../cluster/local-cluster.ts";
+import { bootstrapServersOf } from "../../cluster/plan.ts";
+import { identifyProcess } from "../../cluster/process-identity.ts";
 import {
   type ClusterRecord,
   controlSocketPath,
@@ -11,11 +11,11 @@ import {
   recordCluster,
   runningClusters,
   runtimeFileName,
-} from "../../cluster/runtime-directory.js";
-import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
-import { formatProperties } from "../../core/config/properties.js";
-import { note } from "../output/output.js";
-import type { StopSignals } from "./stop-signals.js";
+} from "../../cluster/runtime-directory.ts";
+import { clientPropertiesPath } from "../../cluster/security/cluster-security.ts";
+import { formatProperties } from "../../core/config/properties.ts";
+import { note } from "../output/output.ts";
+import type { StopSignals } from "./stop-signals.ts";
 
 /**
  * Registers a cluster that this process runs, so that other commands of the same user can find it.
@@ -58,6 +58,6 @@ export async function registerCluster(
 }
 
 async function loginFile(login: Readonly<Record<string, string>>): Promise<string> {
-  const { temporaryFile } = await import("../../embedded/switching/container-files.js");
+  const { temporaryFile } = await import("../../embedded/switching/container-files.ts");
   return temporaryFile(formatProperties(login));
 }

@@ -1,12 +1,12 @@
-import { waitForTopics } from "../../admin/readiness.js";
-import { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
-import type { LocalClusterOptions } from "../../cluster/local-cluster.js";
-import { choosePortsFor } from "../../cluster/make-plan.js";
-import type { ClusterPorts } from "../../cluster/port-plan.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import { note } from "../output/output.js";
-import type { StopSignals } from "./stop-signals.js";
+import { waitForTopics } from "../../admin/readiness.ts";
+import { InProcessCluster } from "../../cluster/in-process/in-process-cluster.ts";
+import type { LocalClusterOptions } from "../../cluster/local-cluster.ts";
+import { choosePortsFor } from "../../cluster/make-plan.ts";
+import type { ClusterPorts } from "../../cluster/port-plan.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import { note } from "../output/output.ts";
+import type { StopSignals } from "./stop-signals.ts";
 
 const TIERED_STORAGE = "remote.log.storage.system.enable";
 /** Default timeout for starting in-process brokers, in ms. */

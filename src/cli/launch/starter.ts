@@ -1,4 +1,4 @@
-import { type Ancestor, hasAdopted, readAncestor } from "./ancestors.js";
+import { type Ancestor, hasAdopted, readAncestor } from "./ancestors.ts";
 
 const CHECK_INTERVAL_MS = 200;
 /** Maximum number of ancestors to inspect. Real process chains are always shorter. */

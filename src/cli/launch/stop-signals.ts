@@ -1,4 +1,4 @@
-import { Starter } from "./starter.js";
+import { Starter } from "./starter.ts";
 
 /**
  * Window in which several signals count as one, in ms. Ctrl-C can arrive twice, because the

@@ -1,8 +1,8 @@
-import type { BrokerEnd } from "../../cluster/broker-end.js";
-import type { BrokerProcess } from "../../cluster/broker-process.js";
-import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { Failure } from "../../runtime/failure.js";
-import { note } from "../output/output.js";
+import type { BrokerEnd } from "../../cluster/broker-end.ts";
+import type { BrokerProcess } from "../../cluster/broker-process.ts";
+import type { LocalCluster } from "../../cluster/local-cluster.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { note } from "../output/output.ts";
 
 /** Prints why brokers exited, and reports a failure when all brokers are permanently down. */
 export class BrokerEndReporter {

@@ -1,14 +1,14 @@
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
-import { watchClientReports } from "../../cluster/client-reports.js";
-import { Guardian } from "../../cluster/guardian.js";
-import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.js";
-import { retryOnOtherPorts } from "../../cluster/port-race.js";
-import { brokerRegistryUrls } from "../../cluster/registry/registry-port.js";
-import { asFailure } from "../../cluster/system-failure.js";
-import type { IsExplicit, UpOptions } from "../commands/up.js";
-import { note, print } from "../output/output.js";
-import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.js";
+import { watchClientReports } from "../../cluster/client-reports.ts";
+import { Guardian } from "../../cluster/guardian.ts";
+import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.ts";
+import { retryOnOtherPorts } from "../../cluster/port-race.ts";
+import { brokerRegistryUrls } from "../../cluster/registry/registry-port.ts";
+import { asFailure } from "../../cluster/system-failure.ts";
+import type { IsExplicit, UpOptions } from "../commands/up.ts";
+import { note, print } from "../output/output.ts";
+import { clusterOptionsFrom, type LaunchOptions } from "./cluster-options.ts";
 import {
   checkOutputs,
   openInBrowser,
@@ -16,10 +16,10 @@ import {
   reportPorts,
   serveRegistry,
   startConsole,
-} from "./cluster-services.js";
-import { registerCluster } from "./register-cluster.js";
-import { StopSignals } from "./stop-signals.js";
-import { BrokerEndReporter } from "./up-ends.js";
+} from "./cluster-services.ts";
+import { registerCluster } from "./register-cluster.ts";
+import { StopSignals } from "./stop-signals.ts";
+import { BrokerEndReporter } from "./up-ends.ts";
 
 export async function runUp(options: UpOptions, isExplicit: IsExplicit): Promise<void> {
   const startMs = performance.now();
@@ -52,7 +52,7 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
     },
   };
   const processes = options.inProcess ? null : await LocalCluster.launch(shape, observer, stop.cancel);
-  const cluster = processes ?? (await (await import("./start-in-process.js")).startInProcess(shape, "preferred", stop));
+  const cluster = processes ?? (await (await import("./start-in-process.ts")).startInProcess(shape, "preferred", stop));
   const guardian = processes?.guardian ?? new Guardian();
   const cleanUp: (() => Promise<void> | void)[] = [watchClientReports(cluster.brokers, note)];
   stop.onSecondRequest = () => void cluster.stopNow().then(() => process.exit(1));
@@ -86,12 +86,12 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
       cleanUp.push(await reportPorts(cluster.plan, guardian, resolve(options.portsFile), line));
     if (options.json) print(line);
     else {
-      const { banner } = await import("./banner.js");
+      const { banner } = await import("./banner.ts");
       print(banner(cluster, consoleUrl, readyMs, registryUrls, options.readOnly));
     }
     if (options.open && consoleUrl !== null) await openInBrowser(consoleUrl);
     if (!options.json && process.stdin.isTTY) {
-      const { listenForKeys } = await import("./keys.js");
+      const { listenForKeys } = await import("./keys.ts");
       cleanUp.push(listenForKeys(cluster, consoleUrl, openInBrowser, () => stop.request("SIGINT")));
     }
     await waitUntilStopped(stop, endReporter);

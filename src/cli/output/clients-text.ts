@@ -1,5 +1,5 @@
-import type { ClientsReport } from "../../admin/clients/client-reports.js";
-import { counted, table } from "./output.js";
+import type { ClientsReport } from "../../admin/clients/client-reports.ts";
+import { counted, table } from "./output.ts";
 
 export function clientsText({ clients, unreportedBrokers }: ClientsReport): string {
   const risky = clients.filter(({ risks }) => risks.length > 0).length;

@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 test("a command that has failed keeps its exit code if nobody reads its report", async () => {
   const script = `
-    import { exitOnClosedPipe } from ${JSON.stringify(new URL("closed-pipe.js", import.meta.url))};
+    import { exitOnClosedPipe } from ${JSON.stringify(new URL("closed-pipe.ts", import.meta.url))};
     exitOnClosedPipe();
     process.stdin.resume().on("end", () => {
       process.stdout.write("LOST");

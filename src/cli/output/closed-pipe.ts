@@ -1,4 +1,4 @@
-import { ExitCode } from "../../runtime/failure.js";
+import { ExitCode } from "../../runtime/failure.ts";
 
 let isExitDeferred = false;
 

@@ -1,8 +1,8 @@
-import type { DamageSummary } from "../../admin/broker-health.js";
-import type { SetAsideReport } from "../../admin/reports.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { withCommandPrefix } from "../invocation.js";
-import { counted, table } from "./output.js";
+import type { DamageSummary } from "../../admin/broker-health.ts";
+import type { SetAsideReport } from "../../admin/reports.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { counted, table } from "./output.ts";
 
 const MAX_ROWS = 20;
 

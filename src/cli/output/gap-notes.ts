@@ -1,8 +1,8 @@
-import type { Admin } from "../../admin/admin.js";
-import type { OffsetRange } from "../../admin/reports.js";
-import { offsetsText } from "../../core/base/offset-ranges.js";
-import { Failure } from "../../runtime/failure.js";
-import { note } from "./output.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { OffsetRange } from "../../admin/reports.ts";
+import { offsetsText } from "../../core/base/offset-ranges.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { note } from "./output.ts";
 
 /** Reports the offsets that a reader did not find, unless compaction explains them. */
 export class GapNotes {
@@ -29,7 +29,7 @@ export class GapNotes {
   }
 
   private async fetchIsCompacted(): Promise<boolean> {
-    const { topicConfigs } = await import("../../admin/topics/topic-configs.js");
+    const { topicConfigs } = await import("../../admin/topics/topic-configs.ts");
     try {
       const policy = (await topicConfigs(this.admin, [this.topic], "cleanup.policy")).get(this.topic);
       return policy?.includes("compact") ?? true;

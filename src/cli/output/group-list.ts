@@ -1,12 +1,12 @@
-import type { Admin } from "../../admin/admin.js";
-import { fetchProgress, type RequestedGroup, sumLags } from "../../admin/groups/group-lags.js";
-import { listGroups } from "../../admin/groups/groups.js";
-import { fetchNextUnread, timeBehind } from "../../admin/groups/next-unread.js";
-import { MAX_GROUPS_PER_ROUND } from "../../console/lag-rounds.js";
-import { liveFirst } from "../../console/sort.js";
-import { behindText } from "../../console/why-lag.js";
-import { ExitCode } from "../../runtime/failure.js";
-import { note, print, printJson, table } from "./output.js";
+import type { Admin } from "../../admin/admin.ts";
+import { fetchProgress, type RequestedGroup, sumLags } from "../../admin/groups/group-lags.ts";
+import { listGroups } from "../../admin/groups/groups.ts";
+import { fetchNextUnread, timeBehind } from "../../admin/groups/next-unread.ts";
+import { MAX_GROUPS_PER_ROUND } from "../../console/lag-rounds.ts";
+import { liveFirst } from "../../console/sort.ts";
+import { behindText } from "../../console/why-lag.ts";
+import { ExitCode } from "../../runtime/failure.ts";
+import { note, print, printJson, table } from "./output.ts";
 
 /** Number of groups without members whose next records are read. Each costs a fetch from every leader. */
 const MAX_TIMED_EMPTY_GROUPS = 200;

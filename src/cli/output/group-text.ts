@@ -1,8 +1,8 @@
-import type { GroupMember, GroupReport } from "../../admin/groups/group-description.js";
-import { type RebalanceReport, rebalanceText } from "../../admin/groups/group-rebalance-report.js";
-import { groupPartitionsByTopic } from "../../core/base/topic-partition.js";
-import { formatTime } from "../instant.js";
-import { counted, table } from "./output.js";
+import type { GroupMember, GroupReport } from "../../admin/groups/group-description.ts";
+import { type RebalanceReport, rebalanceText } from "../../admin/groups/group-rebalance-report.ts";
+import { groupPartitionsByTopic } from "../../core/base/topic-partition.ts";
+import { formatTime } from "../instant.ts";
+import { counted, table } from "./output.ts";
 
 /** Formats a group as human-readable text: its state, last rebalance, offsets and members. */
 export function groupText(report: GroupReport, rebalance: RebalanceReport): string {

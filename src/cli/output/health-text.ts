@@ -1,10 +1,10 @@
-import type { ApplicationIncident } from "../../admin/applications/incident.js";
-import { clientAbilities } from "../../admin/health/abilities.js";
-import { describeIncident, findIncidents } from "../../admin/health/incidents.js";
-import { beyondSummary, mergeBrokers } from "../../admin/health/summary.js";
-import type { ClusterStatus } from "../../admin/reports.js";
-import { counted } from "../../core/base/text.js";
-import { durationText } from "../../core/server/health/findings.js";
+import type { ApplicationIncident } from "../../admin/applications/incident.ts";
+import { clientAbilities } from "../../admin/health/abilities.ts";
+import { describeIncident, findIncidents } from "../../admin/health/incidents.ts";
+import { beyondSummary, mergeBrokers } from "../../admin/health/summary.ts";
+import type { ClusterStatus } from "../../admin/reports.ts";
+import { counted } from "../../core/base/text.ts";
+import { durationText } from "../../core/server/health/findings.ts";
 
 /**
  * Returns the first lines of `status`: each cause with its effects, what clients can do, and the next steps.

@@ -1,9 +1,9 @@
 import { basename } from "node:path";
-import { offsetsText } from "../../core/base/offset-ranges.js";
-import type { FileDamage } from "../../core/server/recovery/log-walk.js";
-import type { NodeContents } from "../../core/server/recovery/node-contents.js";
-import { printable } from "./damage-text.js";
-import { counted } from "./output.js";
+import { offsetsText } from "../../core/base/offset-ranges.ts";
+import type { FileDamage } from "../../core/server/recovery/log-walk.ts";
+import type { NodeContents } from "../../core/server/recovery/node-contents.ts";
+import { printable } from "./damage-text.ts";
+import { counted } from "./output.ts";
 
 /** The metadata of a stopped node, as --json prints it. */
 export interface MetadataReport {

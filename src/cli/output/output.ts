@@ -1,7 +1,7 @@
-import { escapeControls } from "../../core/base/control-characters.js";
-import { withCommandPrefix } from "../invocation.js";
+import { escapeControls } from "../../core/base/control-characters.ts";
+import { withCommandPrefix } from "../invocation.ts";
 
-export { counted } from "../../core/base/text.js";
+export { counted } from "../../core/base/text.ts";
 
 /** Prints a line of data to standard output. Everything else goes to standard error. */
 export function print(line: string): void {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatKey, keyBytes } from "../input/number-keys.js";
-import { table } from "./output.js";
-import { textOrBase64 } from "./record-text.js";
+import { formatKey, keyBytes } from "../input/number-keys.ts";
+import { table } from "./output.ts";
+import { textOrBase64 } from "./record-text.ts";
 
 test("negative number keys are printed as they were written", () => {
   for (const [text, format] of [

@@ -1,9 +1,9 @@
 import { Option } from "commander";
-import type { ReadRecord } from "../../admin/records/record-reader.js";
-import type { RecordDecoder } from "../../admin/registry/record-decoder.js";
-import { formatKey, KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
-import { separator } from "../options.js";
-import { textOrBase64, withDecoded, withExactTimestamp } from "./record-text.js";
+import type { ReadRecord } from "../../admin/records/record-reader.ts";
+import type { RecordDecoder } from "../../admin/registry/record-decoder.ts";
+import { formatKey, KEY_FORMATS, type KeyFormat } from "../input/number-keys.ts";
+import { separator } from "../options.ts";
+import { textOrBase64, withDecoded, withExactTimestamp } from "./record-text.ts";
 
 /** The options that say how records are printed. */
 export interface RecordFormat {

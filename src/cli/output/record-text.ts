@@ -1,4 +1,4 @@
-import type { DecodedRecord } from "../../admin/registry/record-decoder.js";
+import type { DecodedRecord } from "../../admin/registry/record-decoder.ts";
 /**
  * Returns a record's key, value or header as a JSON value: a string, or an object with Base64 if
  * the bytes are not UTF-8.

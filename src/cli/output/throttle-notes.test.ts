@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { throttleReporter } from "./throttle-notes.js";
+import { throttleReporter } from "./throttle-notes.ts";
 
 test("throttling is reported once it is noticeable, and then for every ten seconds of waiting", () => {
   const notes: string[] = [];

@@ -1,4 +1,4 @@
-import type { Throttling } from "../../admin/client/client-runtime.js";
+import type { Throttling } from "../../admin/client/client-runtime.ts";
 
 /** Total delay that is too short to mention, in ms. */
 const UNNOTICED_MS = 500;

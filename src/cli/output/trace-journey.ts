@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
-import type { Admin } from "../../admin/admin.js";
-import type { HttpAddress } from "../../admin/client/broker-link.js";
-import type { RecordPorts } from "../../admin/client/client-runtime.js";
-import type { EventSource, StreamedEvent } from "../../admin/event-source.js";
-import type { ConsoleEvent } from "../../console/event.js";
-import type { Journey, JourneyStop } from "../../learn/story/journey.js";
-import { Failure } from "../../runtime/failure.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { HttpAddress } from "../../admin/client/broker-link.ts";
+import type { RecordPorts } from "../../admin/client/client-runtime.ts";
+import type { EventSource, StreamedEvent } from "../../admin/event-source.ts";
+import type { ConsoleEvent } from "../../console/event.ts";
+import type { Journey, JourneyStop } from "../../learn/story/journey.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /**
  * Time to wait for events, in ms. The last events, which report the followers' next fetches, arrive
@@ -43,9 +43,9 @@ export async function sendAndWatch(
   value: Uint8Array,
 ): Promise<SentRecord> {
   const [{ Journey, explainBounds }, { RecordSender }, { fetchRecord }] = await Promise.all([
-    import("../../learn/story/journey.js"),
-    import("../../admin/records/record-sender.js"),
-    import("../../admin/records/fetch-records.js"),
+    import("../../learn/story/journey.ts"),
+    import("../../admin/records/record-sender.ts"),
+    import("../../admin/records/fetch-records.ts"),
   ]);
   const id = randomBytes(4).toString("hex");
   const run = {
@@ -100,7 +100,7 @@ export async function sendAndWatch(
 }
 
 async function readClocks(brokers: readonly HttpAddress[], journey: Journey): Promise<void> {
-  const { probeClock } = await import("../../admin/clock-probe.js");
+  const { probeClock } = await import("../../admin/clock-probe.ts");
   await Promise.all(
     brokers.map(async ({ broker, host, port }) => {
       const reading = await probeClock({ host, port });
@@ -124,7 +124,7 @@ class EventCollector {
   }
 
   static async open(brokers: readonly HttpAddress[], place: TargetPartition): Promise<EventCollector> {
-    const { EventSource } = await import("../../admin/event-source.js");
+    const { EventSource } = await import("../../admin/event-source.ts");
     const collector = new EventCollector(brokers);
     for (const { broker, host, port } of brokers) {
       const listener = {

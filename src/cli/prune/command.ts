@@ -1,8 +1,8 @@
 import type { Command } from "commander";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { parseDuration } from "../commands/time.js";
-import { nonEmpty } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { parseDuration } from "../commands/time.ts";
+import { nonEmpty } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface PruneOptions extends CommonOptions {
   readonly idle: number;
@@ -34,8 +34,8 @@ export function addPrune(parent: Command, kind: keyof typeof KINDS): void {
     .action(async (options: PruneOptions) => {
       const { idle: idleMs, prefix = "", dryRun = false } = options;
       const [functions, { counted, note, print, printJson, table }] = await Promise.all([
-        import("../../admin/groups/prune.js"),
-        import("../output/output.js"),
+        import("../../admin/groups/prune.ts"),
+        import("../output/output.ts"),
       ]);
       const ids = await withAdmin(options, (admin) => functions[prune](admin, { prefix, idleMs, dryRun }));
       if (options.json) return printJson({ ids, dryRun });

@@ -1,5 +1,5 @@
-import { DeniedFailure } from "../../admin/access/rights.js";
-import type { Admin } from "../../admin/admin.js";
+import { DeniedFailure } from "../../admin/access/rights.ts";
+import type { Admin } from "../../admin/admin.ts";
 import {
   electPreferred,
   planMoves,
@@ -9,17 +9,17 @@ import {
   setCordoned,
   surveyBrokers,
   unregisterBroker,
-} from "../../admin/reassignments/brokers.js";
-import { addedBy } from "../../admin/reassignments/execution.js";
-import { withProgress } from "../../admin/reassignments/progress.js";
-import { fetchRates, releaseThrottles, throttledTopics } from "../../admin/reassignments/throttles.js";
-import type { Reassignment } from "../../admin/reports.js";
-import { fetchReassignments } from "../../admin/topics/reassignments.js";
-import { formatBytes } from "../../console/units.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import { counted, note, print, printJson, table } from "../output/output.js";
-import type { CommonOptions } from "../with-admin.js";
+} from "../../admin/reassignments/brokers.ts";
+import { addedBy } from "../../admin/reassignments/execution.ts";
+import { withProgress } from "../../admin/reassignments/progress.ts";
+import { fetchRates, releaseThrottles, throttledTopics } from "../../admin/reassignments/throttles.ts";
+import type { Reassignment } from "../../admin/reports.ts";
+import { fetchReassignments } from "../../admin/topics/reassignments.ts";
+import { formatBytes } from "../../console/units.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { counted, note, print, printJson, table } from "../output/output.ts";
+import type { CommonOptions } from "../with-admin.ts";
 import {
   changeThrottle,
   followMoves,
@@ -27,7 +27,7 @@ import {
   noteRemoved,
   runCancel,
   runMoves,
-} from "./run-reassignments.js";
+} from "./run-reassignments.ts";
 
 export interface BrokerOptions extends CommonOptions, MoveOptions {
   readonly dryRun?: boolean;

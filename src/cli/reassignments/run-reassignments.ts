@@ -1,12 +1,12 @@
-import type { Admin } from "../../admin/admin.js";
-import { cancelMoves, startMoves, throttleRunningMoves, topicsOf } from "../../admin/reassignments/execution.js";
-import type { Move } from "../../admin/reassignments/plan.js";
-import { waitForMoves } from "../../admin/reassignments/progress.js";
-import { releaseThrottles, removeThrottles } from "../../admin/reassignments/throttles.js";
-import { formatBytes, formatDuration } from "../../console/units.js";
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { note } from "../output/output.js";
-import type { Throttle } from "./throttle-option.js";
+import type { Admin } from "../../admin/admin.ts";
+import { cancelMoves, startMoves, throttleRunningMoves, topicsOf } from "../../admin/reassignments/execution.ts";
+import type { Move } from "../../admin/reassignments/plan.ts";
+import { waitForMoves } from "../../admin/reassignments/progress.ts";
+import { releaseThrottles, removeThrottles } from "../../admin/reassignments/throttles.ts";
+import { formatBytes, formatDuration } from "../../console/units.ts";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { note } from "../output/output.ts";
+import type { Throttle } from "./throttle-option.ts";
 
 /** Time without progress after which the likely causes are named, in ms. */
 const STALL_MS = 30_000;

@@ -1,6 +1,6 @@
 import { Option } from "commander";
-import { parseRate, RATE_RULE } from "../../admin/reassignments/rate.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { parseRate, RATE_RULE } from "../../admin/reassignments/rate.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /** Value of --throttle: bytes per second, or "off". */
 export type Throttle = number | "off";

@@ -1,10 +1,10 @@
 import type { Command } from "commander";
-import { onCluster } from "../../admin/access/rights.js";
-import type { Placement } from "../../admin/topics/reassignments.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { each, topicName, wholeNumber } from "../options.js";
-import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
-import { type Throttle, throttleOption } from "./throttle-option.js";
+import { onCluster } from "../../admin/access/rights.ts";
+import type { Placement } from "../../admin/topics/reassignments.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { each, topicName, wholeNumber } from "../options.ts";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
+import { type Throttle, throttleOption } from "./throttle-option.ts";
 
 interface ReassignOptions extends CommonOptions {
   readonly brokers?: readonly number[];
@@ -101,16 +101,16 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
         { describeTopics },
         { counted, note, print, printJson },
       ] = await Promise.all([
-        import("../../admin/reassignments/execution.js"),
-        import("./run-reassignments.js"),
-        import("../run-directory-moves.js"),
-        import("../../admin/topics/reassignments.js"),
-        import("../../admin/topics/topics.js"),
-        import("../output/output.js"),
+        import("../../admin/reassignments/execution.ts"),
+        import("./run-reassignments.ts"),
+        import("../run-directory-moves.ts"),
+        import("../../admin/topics/reassignments.ts"),
+        import("../../admin/topics/topics.ts"),
+        import("../output/output.ts"),
       ]);
       if (options.cancel === true) {
         const open = await fetchReassignments(admin, topic);
-        const { planDirectoryCancels } = await import("../../admin/directory-moves.js");
+        const { planDirectoryCancels } = await import("../../admin/directory-moves.ts");
         const copying = await planDirectoryCancels(admin, topic);
         const cancelled = new Set([...open, ...copying].map(({ partition }) => partition)).size;
         if (options.dryRun !== true) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { planText, type Summary } from "./bucket-report.js";
+import { planText, type Summary } from "./bucket-report.ts";
 
 function textOf(complete: number, lostSegments: number): string {
   const log = { start: 0, end: 5000, abortedTransactions: 0 };

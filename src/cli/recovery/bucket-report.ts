@@ -1,11 +1,11 @@
-import type { RecoveredPartition } from "../../backup/bucket/plan.js";
-import type { Recovery } from "../../backup/bucket/recovery.js";
-import type { MissingRange } from "../../backup/bucket/remote-log.js";
-import { brokerIdsOf } from "../../backup/restored-records.js";
-import { countOffsets } from "../../core/base/offset-ranges.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { printable } from "../output/damage-text.js";
-import { counted, table } from "../output/output.js";
+import type { RecoveredPartition } from "../../backup/bucket/plan.ts";
+import type { Recovery } from "../../backup/bucket/recovery.ts";
+import type { MissingRange } from "../../backup/bucket/remote-log.ts";
+import { brokerIdsOf } from "../../backup/restored-records.ts";
+import { countOffsets } from "../../core/base/offset-ranges.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { printable } from "../output/damage-text.ts";
+import { counted, table } from "../output/output.ts";
 
 /** Number of complete partitions, and of problems, that the text lists. */
 const MAX_LISTED = 20;

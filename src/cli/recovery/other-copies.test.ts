@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { otherCopiesOf } from "./other-copies.js";
+import { otherCopiesOf } from "./other-copies.ts";
 
 test("before records are given up, the folders that were set aside with their offsets are named", () => {
   const plan = { topic: "t", partition: 0, unreadable: [{ from: 10, to: 20 }], lostEnd: null };

@@ -1,5 +1,5 @@
-import type { OffsetRange, PartitionRecovery, SetAsideReport } from "../../admin/reports.js";
-import { printable } from "../output/damage-text.js";
+import type { OffsetRange, PartitionRecovery, SetAsideReport } from "../../admin/reports.ts";
+import { printable } from "../output/damage-text.ts";
 
 type Loss = Pick<PartitionRecovery, "topic" | "partition" | "unreadable" | "lostEnd">;
 

@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readStoredMetadata } from "../../backup/bucket/stored-metadata.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import type { NodeContents } from "../../core/server/recovery/node-contents.js";
-import { type StoredTopics, withStoredTopics } from "../../core/server/recovery/stored-topics.js";
-import { Failure } from "../../runtime/failure.js";
-import { storeOf } from "../../runtime/tiers/store.js";
-import { printable } from "../output/damage-text.js";
-import { namesText } from "../output/node-text.js";
-import type { ChosenNodes } from "./stopped-nodes.js";
-import { enablesTiers, loadStoreConfig } from "./store-config.js";
+import { readStoredMetadata } from "../../backup/bucket/stored-metadata.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import type { NodeContents } from "../../core/server/recovery/node-contents.ts";
+import { type StoredTopics, withStoredTopics } from "../../core/server/recovery/stored-topics.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { storeOf } from "../../runtime/tiers/store.ts";
+import { printable } from "../output/damage-text.ts";
+import { namesText } from "../output/node-text.ts";
+import type { ChosenNodes } from "./stopped-nodes.ts";
+import { enablesTiers, loadStoreConfig } from "./store-config.ts";
 
 /** What the remote store adds to a survivor's metadata. */
 export interface StorePlan extends Omit<StoredTopics, "survivor"> {

@@ -1,17 +1,17 @@
-import { prepareRecovery } from "../../backup/bucket/takeover.js";
-import type { NewCluster } from "../../backup/new-cluster.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { storeOf } from "../../runtime/tiers/store.js";
-import { setTimeout, wallMs } from "../../runtime/time/real-time.js";
-import { otherNodesAdvice, otherNodesOptions, upCommand } from "../backup/next-steps.js";
-import { chooseTarget } from "../backup/target.js";
-import { canConfirm, confirmPlan } from "../confirm.js";
-import { withCommandPrefix } from "../invocation.js";
-import { note, print, printJson } from "../output/output.js";
-import { HOLD_SET } from "../retention/notices.js";
-import { planText, summaryOf } from "./bucket-report.js";
-import type { BucketOptions } from "./recover-options.js";
-import { loadStoreConfig } from "./store-config.js";
+import { prepareRecovery } from "../../backup/bucket/takeover.ts";
+import type { NewCluster } from "../../backup/new-cluster.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { storeOf } from "../../runtime/tiers/store.ts";
+import { setTimeout, wallMs } from "../../runtime/time/real-time.ts";
+import { otherNodesAdvice, otherNodesOptions, upCommand } from "../backup/next-steps.ts";
+import { chooseTarget } from "../backup/target.ts";
+import { canConfirm, confirmPlan } from "../confirm.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { note, print, printJson } from "../output/output.ts";
+import { HOLD_SET } from "../retention/notices.ts";
+import { planText, summaryOf } from "./bucket-report.ts";
+import type { BucketOptions } from "./recover-options.ts";
+import { loadStoreConfig } from "./store-config.ts";
 
 const PROGRESS_INTERVAL_MS = 5000;
 

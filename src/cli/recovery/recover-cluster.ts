@@ -1,20 +1,20 @@
-import type { Admin } from "../../admin/admin.js";
-import { damageText } from "../../admin/broker-health.js";
-import { applyRecovery, needsDecision, surveyCluster } from "../../admin/recovery/recovery.js";
-import { splitUnreadable } from "../../admin/recovery/recovery-plan.js";
-import { type Exclusion, planTakeover, takeOverStore } from "../../admin/recovery/store-takeover.js";
-import { brokersText } from "../../admin/recovery/unclean-election.js";
-import type { PartitionRecovery, RecoveryReport } from "../../admin/reports.js";
-import { offsetsText } from "../../core/base/offset-ranges.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { ExitCode, Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { confirmPlan } from "../confirm.js";
-import { withCommandPrefix } from "../invocation.js";
-import { indent, printable, setAsideText } from "../output/damage-text.js";
-import { bold, counted, print, printJson, table } from "../output/output.js";
-import { connectToChosen } from "../which-cluster.js";
-import { otherCopiesOf } from "./other-copies.js";
-import type { RecoverOptions } from "./recover-options.js";
+import type { Admin } from "../../admin/admin.ts";
+import { damageText } from "../../admin/broker-health.ts";
+import { applyRecovery, needsDecision, surveyCluster } from "../../admin/recovery/recovery.ts";
+import { splitUnreadable } from "../../admin/recovery/recovery-plan.ts";
+import { type Exclusion, planTakeover, takeOverStore } from "../../admin/recovery/store-takeover.ts";
+import { brokersText } from "../../admin/recovery/unclean-election.ts";
+import type { PartitionRecovery, RecoveryReport } from "../../admin/reports.ts";
+import { offsetsText } from "../../core/base/offset-ranges.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { ExitCode, Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { confirmPlan } from "../confirm.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { indent, printable, setAsideText } from "../output/damage-text.ts";
+import { bold, counted, print, printJson, table } from "../output/output.ts";
+import { connectToChosen } from "../which-cluster.ts";
+import { otherCopiesOf } from "./other-copies.ts";
+import type { RecoverOptions } from "./recover-options.ts";
 
 type Outcome = "nothing-to-do" | "recovered" | "needs-decision" | "waiting";
 

@@ -1,22 +1,22 @@
 import { once } from "node:events";
 import { statSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import type { OffsetRange } from "../../admin/reports.js";
-import { countOffsets, offsetsText } from "../../core/base/offset-ranges.js";
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import type { Disk } from "../../core/ports/index.js";
-import { readJournal, tailFinder } from "../../core/server/recovery/journal-walk.js";
-import { segmentFiles } from "../../core/server/recovery/log-walk.js";
-import { storedRecords } from "../../core/server/recovery/stored-records.js";
-import { readPartitionMetadata } from "../../core/storage/directories/meta-properties.js";
-import { PARTITION_METADATA, parsePartitionDirectoryName } from "../../core/storage/files/file-names.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { printable } from "../output/damage-text.js";
-import { fileDamageText } from "../output/node-text.js";
-import { counted, note, printBytes } from "../output/output.js";
-import { recordFormatter } from "../output/record-output.js";
-import type { ExportOptions } from "./recover-options.js";
-import { corePath, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
+import type { OffsetRange } from "../../admin/reports.ts";
+import { countOffsets, offsetsText } from "../../core/base/offset-ranges.ts";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import type { Disk } from "../../core/ports/index.ts";
+import { readJournal, tailFinder } from "../../core/server/recovery/journal-walk.ts";
+import { segmentFiles } from "../../core/server/recovery/log-walk.ts";
+import { storedRecords } from "../../core/server/recovery/stored-records.ts";
+import { readPartitionMetadata } from "../../core/storage/directories/meta-properties.ts";
+import { PARTITION_METADATA, parsePartitionDirectoryName } from "../../core/storage/files/file-names.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { printable } from "../output/damage-text.ts";
+import { fileDamageText } from "../output/node-text.ts";
+import { counted, note, printBytes } from "../output/output.ts";
+import { recordFormatter } from "../output/record-output.ts";
+import type { ExportOptions } from "./recover-options.ts";
+import { corePath, readOnlyPorts, withFileFailures } from "./stopped-nodes.ts";
 
 /** Amount of output that is collected for one write, in bytes. */
 const CHUNK_BYTES = 64 * 1024;

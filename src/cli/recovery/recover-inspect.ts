@@ -1,17 +1,17 @@
-import type { SetAsideReport } from "../../admin/reports.js";
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import type { Ports } from "../../core/ports/index.js";
-import { type NodeFiles, readNode } from "../../core/server/recovery/node-contents.js";
-import { type CheckedLog, checkLogs } from "../../core/server/recovery/stored-logs.js";
-import { listCopies } from "../../core/storage/retained/copy-folders.js";
-import { hasSetAsideRecords, summaryOf } from "../../core/storage/retained/retained-copy.js";
-import { ExitCode } from "../../runtime/failure.js";
-import { withCommandPrefix } from "../invocation.js";
-import { indent, printable, setAsideText } from "../output/damage-text.js";
-import { fileDamageText, type MetadataReport, metadataLines, metadataReport } from "../output/node-text.js";
-import { bold, print, printJson, table } from "../output/output.js";
-import type { NodeChoice } from "./recover-options.js";
-import { chooseNodes, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
+import type { SetAsideReport } from "../../admin/reports.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import type { Ports } from "../../core/ports/index.ts";
+import { type NodeFiles, readNode } from "../../core/server/recovery/node-contents.ts";
+import { type CheckedLog, checkLogs } from "../../core/server/recovery/stored-logs.ts";
+import { listCopies } from "../../core/storage/retained/copy-folders.ts";
+import { hasSetAsideRecords, summaryOf } from "../../core/storage/retained/retained-copy.ts";
+import { ExitCode } from "../../runtime/failure.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { indent, printable, setAsideText } from "../output/damage-text.ts";
+import { fileDamageText, type MetadataReport, metadataLines, metadataReport } from "../output/node-text.ts";
+import { bold, print, printJson, table } from "../output/output.ts";
+import type { NodeChoice } from "./recover-options.ts";
+import { chooseNodes, readOnlyPorts, withFileFailures } from "./stopped-nodes.ts";
 
 interface NodeReport {
   readonly id: number;

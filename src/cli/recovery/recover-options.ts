@@ -1,7 +1,7 @@
-import type { Isolation } from "../../admin/records/isolation.js";
-import type { InitialControllers } from "../../runtime/process/initial-voters.js";
-import type { RecordFormat } from "../output/record-output.js";
-import type { CommonOptions } from "../with-admin.js";
+import type { Isolation } from "../../admin/records/isolation.ts";
+import type { InitialControllers } from "../../runtime/process/initial-voters.ts";
+import type { RecordFormat } from "../output/record-output.ts";
+import type { CommonOptions } from "../with-admin.ts";
 
 /** The options that select the directories of nodes. */
 export interface NodeChoice {

@@ -1,23 +1,23 @@
-import { openPersistentDirectory, release } from "../../cluster/data-directory.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { DiskError, type DiskLock, type Ports } from "../../core/ports/index.js";
-import { isAhead as isLater, type LogPosition } from "../../core/raft/voters/voter-verdict.js";
-import { formatNode } from "../../core/server/format.js";
-import { type NodeContents, readNode } from "../../core/server/recovery/node-contents.js";
-import { followSurvivor, rebuildFrom, rebuiltVoters } from "../../core/server/recovery/quorum-rebuild.js";
-import { listStoredLogs } from "../../core/server/recovery/stored-logs.js";
-import { readVersionStamp, STORAGE_FORMAT } from "../../core/storage/directories/meta-properties.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { RELEASE } from "../../runtime/release.js";
-import { confirmPlan } from "../confirm.js";
-import { withCommandPrefix } from "../invocation.js";
-import { indent, printable } from "../output/damage-text.js";
-import { type MetadataReport, metadataLines, metadataReport, namesText } from "../output/node-text.js";
-import { bold, note, print, printJson } from "../output/output.js";
-import { HOLD_SET } from "../retention/notices.js";
-import { consultStore, type StorePlan, storeLines } from "./quorum-store.js";
-import type { QuorumOptions } from "./recover-options.js";
-import { type ChosenNodes, chooseNodes, filePorts, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
+import { openPersistentDirectory, release } from "../../cluster/data-directory.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { DiskError, type DiskLock, type Ports } from "../../core/ports/index.ts";
+import { isAhead as isLater, type LogPosition } from "../../core/raft/voters/voter-verdict.ts";
+import { formatNode } from "../../core/server/format.ts";
+import { type NodeContents, readNode } from "../../core/server/recovery/node-contents.ts";
+import { followSurvivor, rebuildFrom, rebuiltVoters } from "../../core/server/recovery/quorum-rebuild.ts";
+import { listStoredLogs } from "../../core/server/recovery/stored-logs.ts";
+import { readVersionStamp, STORAGE_FORMAT } from "../../core/storage/directories/meta-properties.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { RELEASE } from "../../runtime/release.ts";
+import { confirmPlan } from "../confirm.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { indent, printable } from "../output/damage-text.ts";
+import { type MetadataReport, metadataLines, metadataReport, namesText } from "../output/node-text.ts";
+import { bold, note, print, printJson } from "../output/output.ts";
+import { HOLD_SET } from "../retention/notices.ts";
+import { consultStore, type StorePlan, storeLines } from "./quorum-store.ts";
+import type { QuorumOptions } from "./recover-options.ts";
+import { type ChosenNodes, chooseNodes, filePorts, readOnlyPorts, withFileFailures } from "./stopped-nodes.ts";
 
 /** The effect of the rebuild on one node. */
 interface NodePlan {

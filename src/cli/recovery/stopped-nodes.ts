@@ -1,18 +1,18 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { asFailure } from "../../cluster/system-failure.js";
-import { type Disk, DiskError, type Ports } from "../../core/ports/index.js";
-import { ProtocolError } from "../../core/protocol/protocol-error.js";
-import { metadataLogPath } from "../../core/server/recovery/metadata-salvage.js";
-import type { NodeFiles } from "../../core/server/recovery/node-contents.js";
-import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
-import { StorageError } from "../../core/storage/storage-error.js";
-import { ReadOnlyDisk } from "../../runtime/disk/read-only-disk.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { createNodePorts } from "../../runtime/process/ports.js";
-import { loadConfig } from "../../runtime/process/properties-file.js";
-import { StartFailure } from "../../runtime/process/start-failure.js";
-import type { NodeChoice } from "./recover-options.js";
+import { asFailure } from "../../cluster/system-failure.ts";
+import { type Disk, DiskError, type Ports } from "../../core/ports/index.ts";
+import { ProtocolError } from "../../core/protocol/protocol-error.ts";
+import { metadataLogPath } from "../../core/server/recovery/metadata-salvage.ts";
+import type { NodeFiles } from "../../core/server/recovery/node-contents.ts";
+import { readMetaProperties } from "../../core/storage/directories/meta-properties.ts";
+import { StorageError } from "../../core/storage/storage-error.ts";
+import { ReadOnlyDisk } from "../../runtime/disk/read-only-disk.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { createNodePorts } from "../../runtime/process/ports.ts";
+import { loadConfig } from "../../runtime/process/properties-file.ts";
+import { StartFailure } from "../../runtime/process/start-failure.ts";
+import type { NodeChoice } from "./recover-options.ts";
 
 export interface ChosenNodes {
   /** The nodes, ordered by id. */

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
-import { decodeProperties } from "../../core/config/file-text.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { nodeConfigFrom } from "../../core/config/node-config-from.js";
-import { type Property, parseProperties } from "../../core/config/properties.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { PROCESS_FILES } from "../../runtime/process/config-files.js";
-import type { ConfigOptions } from "../../runtime/process/properties-file.js";
+import { decodeProperties } from "../../core/config/file-text.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { nodeConfigFrom } from "../../core/config/node-config-from.ts";
+import { type Property, parseProperties } from "../../core/config/properties.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { PROCESS_FILES } from "../../runtime/process/config-files.ts";
+import type { ConfigOptions } from "../../runtime/process/properties-file.ts";
 
 /** A broker that is never started, so that the store's configs are read and checked like a broker's. */
 const BROKER = {

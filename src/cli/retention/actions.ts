@@ -1,13 +1,13 @@
-import { reportRetention, setRetentionHold } from "../../admin/retention/retention.js";
-import { FORCE_CONFIGS } from "../../core/config/emergency/forced-configs.js";
-import { RETENTION_HOLD } from "../../core/metadata/retention-hold.js";
-import { Failure } from "../../runtime/failure.js";
-import { confirmPlan } from "../confirm.js";
-import { withCommandPrefix } from "../invocation.js";
-import { print, printJson } from "../output/output.js";
-import { type CommonOptions, withAdmin } from "../with-admin.js";
-import { HOLD_ACTIVE } from "./notices.js";
-import { retentionText } from "./report-text.js";
+import { reportRetention, setRetentionHold } from "../../admin/retention/retention.ts";
+import { FORCE_CONFIGS } from "../../core/config/emergency/forced-configs.ts";
+import { RETENTION_HOLD } from "../../core/metadata/retention-hold.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { confirmPlan } from "../confirm.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { print, printJson } from "../output/output.ts";
+import { type CommonOptions, withAdmin } from "../with-admin.ts";
+import { HOLD_ACTIVE } from "./notices.ts";
+import { retentionText } from "./report-text.ts";
 
 export interface ReleaseOptions extends CommonOptions {
   readonly yes?: boolean;

@@ -1,12 +1,12 @@
 import { Command } from "commander";
-import { addCommonOptions, type CommonOptions } from "../with-admin.js";
-import type { ReleaseOptions } from "./actions.js";
+import { addCommonOptions, type CommonOptions } from "../with-admin.ts";
+import type { ReleaseOptions } from "./actions.ts";
 
 export function define(): Command {
   const retention = new Command("retention").description(
     "show what retention would delete now, hold it, or release the hold of a restore or recovery",
   );
-  const actions = () => import("./actions.js");
+  const actions = () => import("./actions.ts");
   addCommonOptions(retention.command("show", { isDefault: true }))
     .description("show whether retention is held, each topic's limits, and what would expire now (the default)")
     .addHelpText("after", "\nExample:\n  holdfast retention --json | jq '.topics[] | select(.expiringRecords > 0)'")

@@ -1,10 +1,10 @@
-import type { Admin } from "../../admin/admin.js";
-import type { ConfigChange, Resource } from "../../admin/configs.js";
-import { previewConfigChange } from "../../admin/retention/change-preview.js";
-import { mayLoseRecords, previewLines } from "../../console/retention-text.js";
-import { Failure } from "../../runtime/failure.js";
-import { confirmLoss } from "../confirm.js";
-import { note } from "../output/output.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { ConfigChange, Resource } from "../../admin/configs.ts";
+import { previewConfigChange } from "../../admin/retention/change-preview.ts";
+import { mayLoseRecords, previewLines } from "../../console/retention-text.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { confirmLoss } from "../confirm.ts";
+import { note } from "../output/output.ts";
 
 /**
  * On a terminal, shows the records that a change of configs would delete, and throws a `Failure` unless the user agrees.

@@ -1,4 +1,4 @@
-export { RETENTION_HELD as HOLD_ACTIVE } from "../../core/server/health/storage-findings.js";
+export { RETENTION_HELD as HOLD_ACTIVE } from "../../core/server/health/storage-findings.ts";
 
 /** Tells the user of a restore or recovery about the hold that it sets. */
 export const HOLD_SET =

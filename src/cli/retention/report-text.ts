@@ -1,9 +1,9 @@
-import type { Limit } from "../../admin/retention/limits.js";
-import type { RetentionReport, TopicRetention } from "../../admin/retention/retention.js";
-import { offsetsText } from "../../core/base/offset-ranges.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { abbreviate } from "../../core/server/health/findings.js";
-import { counted, table } from "../output/output.js";
+import type { Limit } from "../../admin/retention/limits.ts";
+import type { RetentionReport, TopicRetention } from "../../admin/retention/retention.ts";
+import { offsetsText } from "../../core/base/offset-ranges.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { abbreviate } from "../../core/server/health/findings.ts";
+import { counted, table } from "../output/output.ts";
 
 const MAX_UNKNOWN = 10;
 const COMPACTION =

@@ -1,18 +1,18 @@
 import { readFile } from "node:fs/promises";
 import { Command, Option } from "commander";
-import type { NewSchema } from "../../admin/registry/registry-reports.js";
-import { detectSchemaType, parseReference, parseSchemaChoice } from "../../admin/registry/schema-choice.js";
-import type { SchemaRegistry } from "../../admin/registry/schema-registry.js";
-import type { Subjects } from "../../admin/registry/subjects.js";
-import { parseAssignment } from "../../admin/topics/assignments.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { indentJson } from "../../schemas/json-text.js";
-import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
-import { assignment, each, nonEmptyName, schemaRegistryOption } from "../options.js";
-import { note, print, printJson, table } from "../output/output.js";
-import type { RegistryChoice } from "../which-registry.js";
-import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+import type { NewSchema } from "../../admin/registry/registry-reports.ts";
+import { detectSchemaType, parseReference, parseSchemaChoice } from "../../admin/registry/schema-choice.ts";
+import type { SchemaRegistry } from "../../admin/registry/schema-registry.ts";
+import type { Subjects } from "../../admin/registry/subjects.ts";
+import { parseAssignment } from "../../admin/topics/assignments.ts";
+import { decodeTextFile } from "../../core/config/file-text.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { indentJson } from "../../schemas/json-text.ts";
+import { COMPATIBILITY_LEVELS } from "../../schemas/levels.ts";
+import { assignment, each, nonEmptyName, schemaRegistryOption } from "../options.ts";
+import { note, print, printJson, table } from "../output/output.ts";
+import type { RegistryChoice } from "../which-registry.ts";
+import { addCommonOptions, type CommonOptions } from "../with-admin.ts";
 
 type Options = CommonOptions & RegistryChoice;
 type FileOptions = Options & { readonly type?: string; readonly reference: readonly string[] };
@@ -63,8 +63,8 @@ async function subjectsOf(options: Options): Promise<Subjects> {
 
 async function registryOf(options: Options): Promise<SchemaRegistry> {
   const [{ requireRegistry }, { SchemaRegistry }] = await Promise.all([
-    import("../which-registry.js"),
-    import("../../admin/registry/schema-registry.js"),
+    import("../which-registry.ts"),
+    import("../../admin/registry/schema-registry.ts"),
   ]);
   return new SchemaRegistry(await requireRegistry(options));
 }

@@ -1,4 +1,4 @@
-import { copiesIn, fetchHealth } from "../../admin/broker-health.js";
+import { copiesIn, fetchHealth } from "../../admin/broker-health.ts";
 import {
   listUndoable,
   purgeKept,
@@ -6,17 +6,17 @@ import {
   type UndoEntry,
   type UndoList,
   type UndoProgress,
-} from "../../admin/undo.js";
-import { formatBytes } from "../../core/base/text.js";
-import { ZERO_UUID } from "../../core/base/uuid.js";
-import { UNDO_WINDOW } from "../../core/metadata/undo-notes.js";
-import { missingText } from "../../core/undo/missing.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { confirmPlan } from "../confirm.js";
-import { withCommandPrefix } from "../invocation.js";
-import { setAsideText } from "../output/damage-text.js";
-import { counted, note, print, printJson, table } from "../output/output.js";
-import { type CommonOptions, withAdmin } from "../with-admin.js";
+} from "../../admin/undo.ts";
+import { formatBytes } from "../../core/base/text.ts";
+import { ZERO_UUID } from "../../core/base/uuid.ts";
+import { UNDO_WINDOW } from "../../core/metadata/undo-notes.ts";
+import { missingText } from "../../core/undo/missing.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { confirmPlan } from "../confirm.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { setAsideText } from "../output/damage-text.ts";
+import { counted, note, print, printJson, table } from "../output/output.ts";
+import { type CommonOptions, withAdmin } from "../with-admin.ts";
 
 export interface RestoreCommandOptions extends CommonOptions {
   readonly as?: string;

@@ -1,14 +1,14 @@
 import { Command } from "commander";
-import { topicName, topicNameIn, wholeNumber } from "../options.js";
-import { addCommonOptions, type CommonOptions } from "../with-admin.js";
-import type { PurgeOptions, RestoreCommandOptions } from "./actions.js";
-import type { EraseOptions } from "./copies.js";
+import { topicName, topicNameIn, wholeNumber } from "../options.ts";
+import { addCommonOptions, type CommonOptions } from "../with-admin.ts";
+import type { PurgeOptions, RestoreCommandOptions } from "./actions.ts";
+import type { EraseOptions } from "./copies.ts";
 
 export function define(): Command {
   const undo = new Command("undo").description(
     "bring back a deleted topic, or records that a request or a lowered retention removed",
   );
-  const actions = () => import("./actions.js");
+  const actions = () => import("./actions.ts");
   addCommonOptions(undo.command("list", { isDefault: true }))
     .description("show what can be restored, who removed it, and until when it is kept (the default)")
     .addHelpText("after", "\nExample:\n  holdfast undo")
@@ -31,7 +31,7 @@ export function define(): Command {
     .option("--yes", "do not ask for confirmation")
     .addHelpText("after", "\nExample:\n  holdfast undo purge orders")
     .action(async (topic: string, options: PurgeOptions) => (await actions()).purge(topic, options));
-  const copies = () => import("./copies.js");
+  const copies = () => import("./copies.ts");
   addCommonOptions(undo.command("copies"))
     .description("show every retained copy: why it exists, its size, its end, and how to export, restore or erase it")
     .argument("[topic]", "only the copies of this topic", topicName)

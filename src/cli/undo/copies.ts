@@ -1,14 +1,14 @@
-import { commandsFor, eraseRetained, findErasable, listRetained } from "../../admin/retained-copies.js";
-import type { ListedCopy } from "../../admin/undo-reports.js";
-import { formatOffsets } from "../../console/units.js";
-import { formatBytes } from "../../core/base/text.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { confirmPlan } from "../confirm.js";
-import { withCommandPrefix } from "../invocation.js";
-import { indent, printable } from "../output/damage-text.js";
-import { counted, note, print, printJson, table } from "../output/output.js";
-import { type CommonOptions, withAdmin } from "../with-admin.js";
-import { noteMissing, type PurgeOptions, timeText } from "./actions.js";
+import { commandsFor, eraseRetained, findErasable, listRetained } from "../../admin/retained-copies.ts";
+import type { ListedCopy } from "../../admin/undo-reports.ts";
+import { formatOffsets } from "../../console/units.ts";
+import { formatBytes } from "../../core/base/text.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { confirmPlan } from "../confirm.ts";
+import { withCommandPrefix } from "../invocation.ts";
+import { indent, printable } from "../output/damage-text.ts";
+import { counted, note, print, printJson, table } from "../output/output.ts";
+import { type CommonOptions, withAdmin } from "../with-admin.ts";
+import { noteMissing, type PurgeOptions, timeText } from "./actions.ts";
 
 export interface EraseOptions extends PurgeOptions {
   readonly broker: number;

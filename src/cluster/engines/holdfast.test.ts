@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { BrokerPlan, ClusterPlan } from "../plan.js";
-import { HoldfastEngine } from "./holdfast.js";
+import type { BrokerPlan, ClusterPlan } from "../plan.ts";
+import { HoldfastEngine } from "./holdfast.ts";
 
 async function environmentWith(
   properties: Record<string, string>,

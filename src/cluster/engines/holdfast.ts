@@ -1,7 +1,7 @@
-import { ExitCode } from "../../runtime/failure.js";
-import type { BrokerCommand, Engine, LogExcerpt } from "../engine.js";
-import type { BrokerPlan, ClusterPlan } from "../plan.js";
-import { brokerProgram } from "./broker-program.js";
+import { ExitCode } from "../../runtime/failure.ts";
+import type { BrokerCommand, Engine, LogExcerpt } from "../engine.ts";
+import type { BrokerPlan, ClusterPlan } from "../plan.ts";
+import { brokerProgram } from "./broker-program.ts";
 
 const LAST_LINES = 12;
 /** Sizes of libuv's thread pool, as in cjs/thread-pool.cjs. Each sync blocks a thread until the disk has finished. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ExitCode } from "../../runtime/failure.js";
-import { KafkaEngine } from "./kafka.js";
+import { ExitCode } from "../../runtime/failure.ts";
+import { KafkaEngine } from "./kafka.ts";
 
 const { lastLogLines } = KafkaEngine.prototype;
 

@@ -3,15 +3,15 @@ import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promis
 import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { spawn } from "cross-spawn";
-import { BOOTSTRAP_FILE, FIRST_SNAPSHOT } from "../../core/server/bootstrap-file.js";
-import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.js";
-import { renameWhenReleased } from "../../runtime/disk/held-files.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import type { BrokerCommand, Engine, LogExcerpt } from "../engine.js";
-import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
-import { ALLOWED_URLS } from "../security/oauth-clients.js";
-import { KAFKA_VERSION } from "./kafka-version.js";
-import { metaProperties, newUuid } from "./meta-properties.js";
+import { BOOTSTRAP_FILE, FIRST_SNAPSHOT } from "../../core/server/bootstrap-file.ts";
+import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.ts";
+import { renameWhenReleased } from "../../runtime/disk/held-files.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import type { BrokerCommand, Engine, LogExcerpt } from "../engine.ts";
+import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.ts";
+import { ALLOWED_URLS } from "../security/oauth-clients.ts";
+import { KAFKA_VERSION } from "./kafka-version.ts";
+import { metaProperties, newUuid } from "./meta-properties.ts";
 
 const MAX_LINES = 12;
 const JOURNAL_ADVICE =

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type FaultState, NO_FAULTS } from "../../runtime/faults/fault-state.js";
-import { ClusterFaults } from "./cluster-faults.js";
+import { type FaultState, NO_FAULTS } from "../../runtime/faults/fault-state.ts";
+import { ClusterFaults } from "./cluster-faults.ts";
 
 /** Returns the faults of three brokers, and the state that each broker has received. */
 function prepare(): { faults: ClusterFaults; stateOf: (broker: number) => FaultState } {

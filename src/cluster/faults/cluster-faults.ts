@@ -1,7 +1,7 @@
-import type { RequestFault } from "../../core/server/front/request-faults.js";
-import { type FaultState, NO_FAULTS } from "../../runtime/faults/fault-state.js";
-import type { DiskDelay } from "../../runtime/faults/faultable-disk.js";
-import type { BrokerPlan } from "../plan.js";
+import type { RequestFault } from "../../core/server/front/request-faults.ts";
+import { type FaultState, NO_FAULTS } from "../../runtime/faults/fault-state.ts";
+import type { DiskDelay } from "../../runtime/faults/faultable-disk.ts";
+import type { BrokerPlan } from "../plan.ts";
 
 /**
  * A network, disk or request fault in a cluster. Process faults, such as a crash, are not included.

@@ -1,16 +1,16 @@
-import { describeDiskError } from "../../core/base/system-error.js";
-import { type Disk, DiskError, type DiskFile } from "../../core/ports/index.js";
-import { BATCH_HEADER_BYTES, baseOffset, batchBytes, lastOffset } from "../../core/protocol/records/batch.js";
+import { describeDiskError } from "../../core/base/system-error.ts";
+import { type Disk, DiskError, type DiskFile } from "../../core/ports/index.ts";
+import { BATCH_HEADER_BYTES, baseOffset, batchBytes, lastOffset } from "../../core/protocol/records/batch.ts";
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
   parseOffsetName,
   parsePartitionDirectoryName,
   partitionDirectoryName,
-} from "../../core/storage/files/file-names.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { removeTree } from "../remove-tree.js";
-import type { Corruption, CorruptionSpec } from "./corruption.js";
+} from "../../core/storage/files/file-names.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { removeTree } from "../remove-tree.ts";
+import type { Corruption, CorruptionSpec } from "./corruption.ts";
 
 /** A batch in a segment file. */
 interface StoredBatch {

@@ -1,10 +1,10 @@
-import type { Loss } from "../../admin/reports.js";
-import type { RequestFault } from "../../core/server/front/request-faults.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { DiskDelay } from "../../runtime/faults/faultable-disk.js";
-import type { RunningBroker, RunningCluster } from "../running-cluster.js";
-import type { Corruption, CorruptionSpec } from "./corruption.js";
-import type { PowerLoss } from "./power-losses.js";
+import type { Loss } from "../../admin/reports.ts";
+import type { RequestFault } from "../../core/server/front/request-faults.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { DiskDelay } from "../../runtime/faults/faultable-disk.ts";
+import type { RunningBroker, RunningCluster } from "../running-cluster.ts";
+import type { Corruption, CorruptionSpec } from "./corruption.ts";
+import type { PowerLoss } from "./power-losses.ts";
 
 /** The faults that both the command line and the console offer. */
 export const FAULTS = ["kill", "stop", "restart", "pause", "partition", "slow-disk", "wipe", "heal"] as const;

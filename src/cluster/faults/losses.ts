@@ -1,9 +1,9 @@
-import { Admin } from "../../admin/admin.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import type { Loss } from "../../admin/reports.js";
-import { fetchAllEligibleReplicas } from "../../admin/topics/replica-state.js";
-import { describeTopics } from "../../admin/topics/topics.js";
-import { Failure } from "../../runtime/failure.js";
+import { Admin } from "../../admin/admin.ts";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import type { Loss } from "../../admin/reports.ts";
+import { fetchAllEligibleReplicas } from "../../admin/topics/replica-state.ts";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 const RESPONSE_TIMEOUT_MS = 2_000;
 

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { replaceFileDurably } from "../../runtime/disk/durable-files.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { Discarded } from "../../runtime/faults/volatile-disk.js";
-import type { RunningBroker } from "../running-cluster.js";
+import { replaceFileDurably } from "../../runtime/disk/durable-files.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Discarded } from "../../runtime/faults/volatile-disk.ts";
+import type { RunningBroker } from "../running-cluster.ts";
 
 /** The result of a power loss on one broker. */
 export interface PowerLoss {

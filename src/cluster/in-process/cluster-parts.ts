@@ -1,14 +1,14 @@
-import { NodeDisk } from "../../runtime/disk/disk.js";
-import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
-import { Failure } from "../../runtime/failure.js";
-import { ClusterFaults } from "../faults/cluster-faults.js";
-import { PowerLosses } from "../faults/power-losses.js";
-import { brokerProperties, type ClusterPlan } from "../plan.js";
-import { RequestTap } from "../requests/request-tap.js";
-import { requireBroker } from "../running-cluster.js";
-import { TaskQueue } from "../task-queue.js";
-import { ConnectedClients } from "./connected-clients.js";
-import { InProcessBroker, SharedPorts } from "./in-process-broker.js";
+import { NodeDisk } from "../../runtime/disk/disk.ts";
+import { MemoryDisk } from "../../runtime/disk/memory-disk.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { ClusterFaults } from "../faults/cluster-faults.ts";
+import { PowerLosses } from "../faults/power-losses.ts";
+import { brokerProperties, type ClusterPlan } from "../plan.ts";
+import { RequestTap } from "../requests/request-tap.ts";
+import { requireBroker } from "../running-cluster.ts";
+import { TaskQueue } from "../task-queue.ts";
+import { ConnectedClients } from "./connected-clients.ts";
+import { InProcessBroker, SharedPorts } from "./in-process-broker.ts";
 
 /** The brokers of an in-process cluster, and the state that its faults, restores and time skips share. */
 export class ClusterParts {

@@ -1,14 +1,14 @@
-import type { Timers } from "../../core/ports/index.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { ReplicaManager } from "../../core/replication/replica-manager.js";
-import { isOwnRequest } from "../../core/server/clients/own-requests.js";
-import type { Request } from "../../core/server/front/request.js";
-import type { RequestInterceptor } from "../../core/server/front/request-faults.js";
-import { IssuedSchemas } from "../../registry/issued-schemas.js";
-import { isRequestFor, withCommitErrors, withResponseHook } from "./requests.js";
-import { type Adopt, ReturningProducers } from "./returning-producers.js";
-import { StaticMembers } from "./static-members.js";
+import type { Timers } from "../../core/ports/index.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
+import { isOwnRequest } from "../../core/server/clients/own-requests.ts";
+import type { Request } from "../../core/server/front/request.ts";
+import type { RequestInterceptor } from "../../core/server/front/request-faults.ts";
+import { IssuedSchemas } from "../../registry/issued-schemas.ts";
+import { isRequestFor, withCommitErrors, withResponseHook } from "./requests.ts";
+import { type Adopt, ReturningProducers } from "./returning-producers.ts";
+import { StaticMembers } from "./static-members.ts";
 
 const RETRY_MS = 5;
 

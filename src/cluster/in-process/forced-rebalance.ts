@@ -1,12 +1,12 @@
-import { EMPTY_RESULT } from "../../core/coordinator/coordinator-result.js";
-import { ClassicGroups } from "../../core/groups/classic/classic-groups.js";
-import { ClassicGroup } from "../../core/groups/classic/group.js";
-import { ConsumerGroups } from "../../core/groups/consumer/consumer-groups.js";
-import { ConsumerGroup } from "../../core/groups/consumer/group.js";
-import { GroupPlan } from "../../core/groups/consumer/plan.js";
-import type { GroupCoordinator } from "../../core/groups/group-coordinator.js";
-import { StreamsGroup } from "../../core/groups/streams/group.js";
-import { StreamsGroups } from "../../core/groups/streams/streams-groups.js";
+import { EMPTY_RESULT } from "../../core/coordinator/coordinator-result.ts";
+import { ClassicGroups } from "../../core/groups/classic/classic-groups.ts";
+import { ClassicGroup } from "../../core/groups/classic/group.ts";
+import { ConsumerGroups } from "../../core/groups/consumer/consumer-groups.ts";
+import { ConsumerGroup } from "../../core/groups/consumer/group.ts";
+import { GroupPlan } from "../../core/groups/consumer/plan.ts";
+import type { GroupCoordinator } from "../../core/groups/group-coordinator.ts";
+import { StreamsGroup } from "../../core/groups/streams/group.ts";
+import { StreamsGroups } from "../../core/groups/streams/streams-groups.ts";
 
 const REASON = "a test forced a rebalance";
 

@@ -5,9 +5,9 @@ import type {
   Network,
   NetworkError,
   NetworkListener,
-} from "../../core/ports/index.js";
-import { ForwardingConnection } from "../../runtime/faults/forwarding-network.js";
-import type { GateResource, ProcessGate } from "./process-gate.js";
+} from "../../core/ports/index.ts";
+import { ForwardingConnection } from "../../runtime/faults/forwarding-network.ts";
+import type { GateResource, ProcessGate } from "./process-gate.ts";
 
 /**
  * Counts the open sockets of a cluster's brokers, including sockets that killed brokers left

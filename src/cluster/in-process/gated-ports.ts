@@ -17,9 +17,9 @@ import type {
   WorkerCompletion,
   WorkerJob,
   WorkerRun,
-} from "../../core/ports/index.js";
-import { ForwardingDisk, ForwardingFile } from "../../core/storage/files/forwarding-disk.js";
-import type { GateResource, ProcessGate } from "./process-gate.js";
+} from "../../core/ports/index.ts";
+import { ForwardingDisk, ForwardingFile } from "../../core/storage/files/forwarding-disk.ts";
+import type { GateResource, ProcessGate } from "./process-gate.ts";
 
 /** Timers whose tasks pass through a broker's gate. */
 export class GatedTimers implements Timers {

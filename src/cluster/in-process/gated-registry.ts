@@ -1,12 +1,12 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import type { HoldfastNode } from "../../core/server/node.js";
-import type { IssuedSchemas } from "../../registry/issued-schemas.js";
-import { LOOPBACK_ADVICE, namesLoopback } from "../../runtime/http/host-header.js";
-import { LazyRegistry } from "../../runtime/http/lazy-registry.js";
-import { nodeHttp } from "../../runtime/http/node-http.js";
-import type { TlsContexts } from "../../runtime/network/tls-contexts.js";
-import type { ProcessGate } from "./process-gate.js";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import type { IssuedSchemas } from "../../registry/issued-schemas.ts";
+import { LOOPBACK_ADVICE, namesLoopback } from "../../runtime/http/host-header.ts";
+import { LazyRegistry } from "../../runtime/http/lazy-registry.ts";
+import { nodeHttp } from "../../runtime/http/node-http.ts";
+import type { TlsContexts } from "../../runtime/network/tls-contexts.ts";
+import type { ProcessGate } from "./process-gate.ts";
 
 /** The schema registry of an in-process broker. It pauses and dies with the broker. */
 export class GatedRegistry {
@@ -19,7 +19,7 @@ export class GatedRegistry {
     this.registry = LazyRegistry.attach(node, {
       tls,
       issued,
-      load: () => import("../../registry/server.js"),
+      load: () => import("../../registry/server.ts"),
       run: (turn) => gate.run(turn),
     });
   }

@@ -1,34 +1,34 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import { pause, waitForBrokers } from "../../admin/readiness.js";
-import type { Loss } from "../../admin/reports.js";
-import type { BrokerEvent, EventScope } from "../../core/base/events.js";
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { ExitCode, Failure, ListenFailure } from "../../runtime/failure.js";
-import { setImmediate } from "../../runtime/time/real-time.js";
-import { servedMs } from "../../runtime/time/served-time.js";
-import { awakeRuntime } from "../awake-runtime.js";
-import { release } from "../data-directory.js";
-import type { ClusterFaults } from "../faults/cluster-faults.js";
-import type { Corruption, CorruptionSpec } from "../faults/corruption.js";
-import { type PowerLoss, powerLossOf } from "../faults/power-losses.js";
-import { hasLogBytes } from "../log-bytes.js";
-import type { ClusterPlan } from "../plan.js";
-import { releasePorts } from "../port-plan.js";
-import { retryOnOtherPorts } from "../port-race.js";
-import type { RequestTap } from "../requests/request-tap.js";
-import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.js";
-import { createClusterUser, ownRuntime } from "../security/cluster-login.js";
-import type { ClusterSnapshot } from "../snapshots/cluster-snapshot.js";
-import { stopCleanly } from "../stop-in-order.js";
-import { ClusterParts } from "./cluster-parts.js";
-import type { InProcessBroker } from "./in-process-broker.js";
-import { type InProcessOptions, withPlan } from "./in-process-plan.js";
-import { latestImage } from "./restored-brokers.js";
-import { Restorer, takeSnapshot } from "./snapshots.js";
-import { advanceClocks } from "./time-skip.js";
-import { DUE_WORK_TIMEOUT_MS, POLL_MS, withTimeout } from "./work-limit.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import { pause, waitForBrokers } from "../../admin/readiness.ts";
+import type { Loss } from "../../admin/reports.ts";
+import type { BrokerEvent, EventScope } from "../../core/base/events.ts";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { ExitCode, Failure, ListenFailure } from "../../runtime/failure.ts";
+import { setImmediate } from "../../runtime/time/real-time.ts";
+import { servedMs } from "../../runtime/time/served-time.ts";
+import { awakeRuntime } from "../awake-runtime.ts";
+import { release } from "../data-directory.ts";
+import type { ClusterFaults } from "../faults/cluster-faults.ts";
+import type { Corruption, CorruptionSpec } from "../faults/corruption.ts";
+import { type PowerLoss, powerLossOf } from "../faults/power-losses.ts";
+import { hasLogBytes } from "../log-bytes.ts";
+import type { ClusterPlan } from "../plan.ts";
+import { releasePorts } from "../port-plan.ts";
+import { retryOnOtherPorts } from "../port-race.ts";
+import type { RequestTap } from "../requests/request-tap.ts";
+import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.ts";
+import { createClusterUser, ownRuntime } from "../security/cluster-login.ts";
+import type { ClusterSnapshot } from "../snapshots/cluster-snapshot.ts";
+import { stopCleanly } from "../stop-in-order.ts";
+import { ClusterParts } from "./cluster-parts.ts";
+import type { InProcessBroker } from "./in-process-broker.ts";
+import { type InProcessOptions, withPlan } from "./in-process-plan.ts";
+import { latestImage } from "./restored-brokers.ts";
+import { Restorer, takeSnapshot } from "./snapshots.ts";
+import { advanceClocks } from "./time-skip.ts";
+import { DUE_WORK_TIMEOUT_MS, POLL_MS, withTimeout } from "./work-limit.ts";
 
 /** Number of event loop turns within which the brokers usually learn of each other. */
 const QUICK_TURNS = 20;
@@ -165,7 +165,7 @@ export class InProcessCluster implements RunningCluster {
 
   async recordLosses(id: number): Promise<void> {
     // This module imports the protocol definitions, so load it only when needed.
-    const { findSoleReplicas } = await import("../faults/losses.js");
+    const { findSoleReplicas } = await import("../faults/losses.ts");
     this.losses.push(...(await findSoleReplicas(this, id)));
   }
 
@@ -178,7 +178,7 @@ export class InProcessCluster implements RunningCluster {
 
   async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {
     const { disk, plan } = this.broker(id);
-    const { corruptLog } = await import("../faults/corrupt-log.js");
+    const { corruptLog } = await import("../faults/corrupt-log.ts");
     return corruptLog(disk, id, plan.dataDir, spec);
   }
 

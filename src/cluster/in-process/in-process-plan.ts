@@ -1,7 +1,7 @@
-import { Failure } from "../../runtime/failure.js";
-import { type ExistingCluster, openPersistentDirectory, release, saveClusterState } from "../data-directory.js";
-import { newUuid } from "../engines/meta-properties.js";
-import type { BrokerPlan, ClusterPlan } from "../plan.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type ExistingCluster, openPersistentDirectory, release, saveClusterState } from "../data-directory.ts";
+import { newUuid } from "../engines/meta-properties.ts";
+import type { BrokerPlan, ClusterPlan } from "../plan.ts";
 import {
   type ClusterPorts,
   choosePorts,
@@ -10,10 +10,10 @@ import {
   portsForBrokers,
   releasePorts,
   requirePorts,
-} from "../port-plan.js";
-import { type ReplacedBroker, withReplacedBrokers } from "../replacement.js";
-import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../security/cluster-security.js";
-import { type ClusterSnapshot, MEMORY_DIRECTORY } from "../snapshots/cluster-snapshot.js";
+} from "../port-plan.ts";
+import { type ReplacedBroker, withReplacedBrokers } from "../replacement.ts";
+import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../security/cluster-security.ts";
+import { type ClusterSnapshot, MEMORY_DIRECTORY } from "../snapshots/cluster-snapshot.ts";
 
 export interface InProcessOptions {
   /**
@@ -96,7 +96,7 @@ export async function withPlan<T>(
     const layout = options.replaced ? await withReplacedBrokers(own, options.replaced) : own;
     ports = layout.ports;
     if (options.secure !== "oauth" && security?.oauth === undefined) return create(layout);
-    const { withIssuer } = await import("../security/open-issuer.js");
+    const { withIssuer } = await import("../security/open-issuer.ts");
     return create(await withIssuer(layout, { isDurable: true }));
   } catch (error) {
     if (ports !== null) releasePorts(ports);

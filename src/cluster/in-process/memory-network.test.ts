@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { describe, type TestContext, test } from "node:test";
-import type { Connection, ConnectionHandler, Network, NetworkError } from "../../core/ports/index.js";
-import { NodeNetwork } from "../../runtime/network/network.js";
-import { NodeLoop } from "../../runtime/time/loop.js";
-import { SkippingClock } from "../../runtime/time/skipping-clock.js";
-import { NodeTimers } from "../../runtime/time/timers.js";
-import { MemoryNetwork } from "./memory-network.js";
+import type { Connection, ConnectionHandler, Network, NetworkError } from "../../core/ports/index.ts";
+import { NodeNetwork } from "../../runtime/network/network.ts";
+import { NodeLoop } from "../../runtime/time/loop.ts";
+import { SkippingClock } from "../../runtime/time/skipping-clock.ts";
+import { NodeTimers } from "../../runtime/time/timers.ts";
+import { MemoryNetwork } from "./memory-network.ts";
 
 const HOST = "127.0.0.1";
 

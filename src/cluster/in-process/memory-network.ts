@@ -6,10 +6,10 @@ import {
   NetworkError,
   type NetworkListener,
   type TurnTask,
-} from "../../core/ports/index.js";
-import { allocate } from "../../runtime/network/receive-buffers.js";
-import type { NodeLoop } from "../../runtime/time/loop.js";
-import { setImmediate } from "../../runtime/time/real-time.js";
+} from "../../core/ports/index.ts";
+import { allocate } from "../../runtime/network/receive-buffers.ts";
+import type { NodeLoop } from "../../runtime/time/loop.ts";
+import { setImmediate } from "../../runtime/time/real-time.ts";
 
 /** Bytes that a paused connection holds before its peer must wait, like the kernel's buffers. */
 const WINDOW_BYTES = 256 * 1024;

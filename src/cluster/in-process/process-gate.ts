@@ -1,4 +1,4 @@
-import { performance } from "../../runtime/time/real-time.js";
+import { performance } from "../../runtime/time/real-time.ts";
 /**
  * Emulates a separate operating system process for a broker that shares its process with other
  * brokers. All events of the broker pass through the gate. While the broker is paused, they are

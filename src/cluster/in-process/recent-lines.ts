@@ -1,4 +1,4 @@
-import type { LogFields, Logger } from "../../core/ports/index.js";
+import type { LogFields, Logger } from "../../core/ports/index.ts";
 
 const MAX_LINES = 200;
 

@@ -1,6 +1,6 @@
-import type { Api, Apis } from "../../core/protocol/apis.js";
-import type { Input } from "../../core/protocol/schema.js";
-import type { Request } from "../../core/server/front/request.js";
+import type { Api, Apis } from "../../core/protocol/apis.ts";
+import type { Input } from "../../core/protocol/schema.ts";
+import type { Request } from "../../core/server/front/request.ts";
 
 export function isRequestFor<A extends Api>(api: A, request: Request): request is Request & Request<A> {
   return request.api.key === api.key;

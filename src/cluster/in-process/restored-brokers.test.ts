@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { InProcessBroker } from "./in-process-broker.js";
-import { removeFromGroups } from "./restored-brokers.js";
+import type { InProcessBroker } from "./in-process-broker.ts";
+import { removeFromGroups } from "./restored-brokers.ts";
 
 test("the search for a group's coordinator ends when the cluster is stopped", async () => {
   const brokers = [{ removeMembers: async () => false }] as unknown as InProcessBroker[];

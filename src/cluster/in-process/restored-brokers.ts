@@ -1,10 +1,10 @@
-import { pause } from "../../admin/readiness.js";
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { hasPreferredLeader } from "../../core/metadata/partition.js";
-import type { ClusterParts } from "./cluster-parts.js";
-import type { InProcessBroker } from "./in-process-broker.js";
-import { POLL_MS, pollWhile } from "./work-limit.js";
+import { pause } from "../../admin/readiness.ts";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { hasPreferredLeader } from "../../core/metadata/partition.ts";
+import type { ClusterParts } from "./cluster-parts.ts";
+import type { InProcessBroker } from "./in-process-broker.ts";
+import { POLL_MS, pollWhile } from "./work-limit.ts";
 
 /** Member ids of each group, by group id. */
 type Members = ReadonlyMap<string, readonly string[]>;

@@ -1,11 +1,11 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { BATCH_HEADER_BYTES, producerEpoch, producerId } from "../../core/protocol/records/batch.js";
-import type { Partition } from "../../core/replication/partition.js";
-import type { ReplicaManager } from "../../core/replication/replica-manager.js";
-import type { Request } from "../../core/server/front/request.js";
-import type { AdoptedProducer } from "../../core/transactions/rules.js";
-import { isRequestFor, withResponseHook } from "./requests.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { BATCH_HEADER_BYTES, producerEpoch, producerId } from "../../core/protocol/records/batch.ts";
+import type { Partition } from "../../core/replication/partition.ts";
+import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
+import type { Request } from "../../core/server/front/request.ts";
+import type { AdoptedProducer } from "../../core/transactions/rules.ts";
+import { isRequestFor, withResponseHook } from "./requests.ts";
 
 /** Asks the coordinator of a transactional id to adopt a producer. Calls `onAdopted` only on success. */
 export type Adopt = (transactionalId: string, producer: AdoptedProducer, onAdopted: () => void) => void;

@@ -1,16 +1,16 @@
-import { pause } from "../../admin/readiness.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
-import { electPreferredLeaders } from "../../core/server/test-hooks.js";
-import { adoptCopy } from "../../core/storage/directories/previous-run.js";
-import type { MemoryDisk } from "../../runtime/disk/memory-disk.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { setImmediate } from "../../runtime/time/real-time.js";
-import { placementOf } from "../placement.js";
-import { type ClusterSnapshot, memoryDirectoryOf, restoredDisks } from "../snapshots/cluster-snapshot.js";
-import type { ClusterParts } from "./cluster-parts.js";
-import { hasDisplacedLeaders, hasOutOfSyncReplicas, latestImage, removeAllMembers } from "./restored-brokers.js";
-import { POLL_MS, pollWhile, withTimeout } from "./work-limit.js";
+import { pause } from "../../admin/readiness.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { MetadataFloors } from "../../core/metadata/restored-metadata.ts";
+import { electPreferredLeaders } from "../../core/server/test-hooks.ts";
+import { adoptCopy } from "../../core/storage/directories/previous-run.ts";
+import type { MemoryDisk } from "../../runtime/disk/memory-disk.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { setImmediate } from "../../runtime/time/real-time.ts";
+import { placementOf } from "../placement.ts";
+import { type ClusterSnapshot, memoryDirectoryOf, restoredDisks } from "../snapshots/cluster-snapshot.ts";
+import type { ClusterParts } from "./cluster-parts.ts";
+import { hasDisplacedLeaders, hasOutOfSyncReplicas, latestImage, removeAllMembers } from "./restored-brokers.ts";
+import { POLL_MS, pollWhile, withTimeout } from "./work-limit.ts";
 
 /** Returns a point-in-time snapshot of all brokers, without stopping them. */
 export async function takeSnapshot(parts: ClusterParts): Promise<ClusterSnapshot> {
@@ -18,7 +18,7 @@ export async function takeSnapshot(parts: ClusterParts): Promise<ClusterSnapshot
   const { clusterId, properties, security = null } = plan;
   parts.powerLosses.requireAllStarted();
   if (disks === null) {
-    const { snapshotFromFiles } = await import("../snapshots/stored-cluster.js");
+    const { snapshotFromFiles } = await import("../snapshots/stored-cluster.ts");
     parts.requireNotStopped();
     // All files are read within one task of the event loop, so the brokers cannot acknowledge
     // anything in the meantime.

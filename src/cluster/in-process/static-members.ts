@@ -1,4 +1,4 @@
-import { ErrorCode } from "../../core/protocol/errors.js";
+import { ErrorCode } from "../../core/protocol/errors.ts";
 
 /**
  * Keeps static members of classic groups from fencing themselves. A removed member rejoins under a

@@ -1,11 +1,11 @@
-import { pause } from "../../admin/readiness.js";
-import { endingTransactions } from "../../core/server/test-hooks.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { servedMs } from "../../runtime/time/served-time.js";
-import type { ClusterParts } from "./cluster-parts.js";
-import type { InProcessBroker } from "./in-process-broker.js";
-import { removeAllMembers } from "./restored-brokers.js";
-import { DUE_WORK_TIMEOUT_MS, POLL_MS, pollWhile, withTimeout } from "./work-limit.js";
+import { pause } from "../../admin/readiness.ts";
+import { endingTransactions } from "../../core/server/test-hooks.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { servedMs } from "../../runtime/time/served-time.ts";
+import type { ClusterParts } from "./cluster-parts.ts";
+import type { InProcessBroker } from "./in-process-broker.ts";
+import { removeAllMembers } from "./restored-brokers.ts";
+import { DUE_WORK_TIMEOUT_MS, POLL_MS, pollWhile, withTimeout } from "./work-limit.ts";
 
 /**
  * Advances the brokers' wall clocks. Resolves when all running brokers have done the work that

@@ -1,8 +1,8 @@
 // Time limits for work that the brokers do in this thread. A busy machine slows that work, so its delays do not count.
-import { pause } from "../../admin/readiness.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { afterAwakeMs } from "../../runtime/time/awake-time.js";
-import { servedMs } from "../../runtime/time/served-time.js";
+import { pause } from "../../admin/readiness.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { afterAwakeMs } from "../../runtime/time/awake-time.ts";
+import { servedMs } from "../../runtime/time/served-time.ts";
 
 /** Timeout for the work that a time skip or a rebalance makes due, in ms. */
 export const DUE_WORK_TIMEOUT_MS = 15_000;

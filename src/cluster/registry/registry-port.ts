@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import type { ClusterPlan } from "../plan.js";
-import type { RunningBroker, RunningCluster } from "../running-cluster.js";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import type { ClusterPlan } from "../plan.ts";
+import type { RunningBroker, RunningCluster } from "../running-cluster.ts";
 
 /** A broker without an HTTP port takes the connections of the registry's clients directly. */
 type Broker = RunningBroker & { acceptRegistryClient?(socket: Socket): void };

@@ -1,7 +1,7 @@
-import type { TopicsImage } from "../../core/metadata/image.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { Request } from "../../core/server/front/request.js";
-import { TOPIC_LISTS } from "../../core/server/front/topic-faults.js";
+import type { TopicsImage } from "../../core/metadata/image.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { Request } from "../../core/server/front/request.ts";
+import { TOPIC_LISTS } from "../../core/server/front/topic-faults.ts";
 
 /** A partition that a request names. */
 export interface RequestedPartition {

@@ -1,11 +1,11 @@
-import type { TopicsImage } from "../../core/metadata/image.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { isOwnRequest } from "../../core/server/clients/own-requests.js";
-import type { ClientConnection, Request } from "../../core/server/front/request.js";
-import type { RequestInterceptor } from "../../core/server/front/request-faults.js";
-import { involvesTopic, isIncrementalFetch, topicTest, withoutSession } from "../../core/server/front/topic-faults.js";
-import { type ClientRequest, describeRequest } from "./client-request.js";
-import { TappedConnection, type WaitingRequest } from "./tapped-connection.js";
+import type { TopicsImage } from "../../core/metadata/image.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { isOwnRequest } from "../../core/server/clients/own-requests.ts";
+import type { ClientConnection, Request } from "../../core/server/front/request.ts";
+import type { RequestInterceptor } from "../../core/server/front/request-faults.ts";
+import { involvesTopic, isIncrementalFetch, topicTest, withoutSession } from "../../core/server/front/topic-faults.ts";
+import { type ClientRequest, describeRequest } from "./client-request.ts";
+import { TappedConnection, type WaitingRequest } from "./tapped-connection.ts";
 
 /** Selects requests to hold, and receives them. */
 export interface HoldRule {

@@ -1,7 +1,7 @@
-import type { ClientConnection, Request } from "../../core/server/front/request.js";
-import { respondWithFault } from "../../core/server/front/request-faults.js";
-import type { TopicTest } from "../../core/server/front/topic-faults.js";
-import type { ClientRequest } from "./client-request.js";
+import type { ClientConnection, Request } from "../../core/server/front/request.ts";
+import { respondWithFault } from "../../core/server/front/request-faults.ts";
+import type { TopicTest } from "../../core/server/front/topic-faults.ts";
+import type { ClientRequest } from "./client-request.ts";
 
 export type HeldState = "held" | "released" | "failed" | "dropped";
 

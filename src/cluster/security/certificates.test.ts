@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { certificateSubject } from "../../core/security/certificate-subject.js";
-import { CertificateAuthority } from "./certificates.js";
+import { certificateSubject } from "../../core/security/certificate-subject.ts";
+import { CertificateAuthority } from "./certificates.ts";
 
 const authority = new CertificateAuthority("Holdfast test CA");
 const root = new X509Certificate(authority.certificate);

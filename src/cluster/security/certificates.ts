@@ -8,7 +8,7 @@ import {
   sign,
 } from "node:crypto";
 import { isIP } from "node:net";
-import { wallMs } from "../../runtime/time/real-time.js";
+import { wallMs } from "../../runtime/time/real-time.ts";
 
 /** A certificate and its private key, both in PEM format. */
 export interface CertifiedKey {

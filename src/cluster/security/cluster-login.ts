@@ -1,7 +1,7 @@
-import type { Address } from "../../admin/client/broker-link.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import type { ReadinessOptions } from "../../admin/readiness.js";
-import { brokerSettings, CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "./cluster-security.js";
+import type { Address } from "../../admin/client/broker-link.ts";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import type { ReadinessOptions } from "../../admin/readiness.ts";
+import { brokerSettings, CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "./cluster-security.ts";
 
 const SETTINGS_SOURCE = "The settings of the secured cluster";
 /** Time allowed for a login on a broker that has just responded, in ms. A starved machine needs seconds. */
@@ -18,11 +18,11 @@ export async function createClusterUser(
 ): Promise<ClientRuntime> {
   const [{ waitForBrokers }, { securedRuntime }, { setPassword }, { BrokerLink }, { awakeRuntime }] = await Promise.all(
     [
-      import("../../admin/readiness.js"),
-      import("../../admin/client/client-security.js"),
-      import("../../admin/access/users.js"),
-      import("../../admin/client/broker-link.js"),
-      import("../awake-runtime.js"),
+      import("../../admin/readiness.ts"),
+      import("../../admin/client/client-security.ts"),
+      import("../../admin/access/users.ts"),
+      import("../../admin/client/broker-link.ts"),
+      import("../awake-runtime.ts"),
     ],
   );
   const asBroker = awakeRuntime(securedRuntime(new Map(Object.entries(brokerSettings(security))), SETTINGS_SOURCE));
@@ -39,6 +39,6 @@ export async function createClusterUser(
 
 /** Returns a client runtime that logs in with `ClusterPlan.ownLogin`. */
 export async function ownRuntime(login: Readonly<Record<string, string>>): Promise<ClientRuntime> {
-  const { securedRuntime } = await import("../../admin/client/client-security.js");
+  const { securedRuntime } = await import("../../admin/client/client-security.ts");
   return securedRuntime(new Map(Object.entries(login)), SETTINGS_SOURCE);
 }

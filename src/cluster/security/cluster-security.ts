@@ -3,13 +3,13 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import { formatProperties } from "../../core/config/properties.js";
-import { quoteJaasValue } from "../../core/config/security/jaas.js";
-import { parseSuperUsers } from "../../core/config/security/super-users.js";
-import { makeDirectoriesDurably, replaceFileDurably } from "../../runtime/disk/durable-files.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
+import { formatProperties } from "../../core/config/properties.ts";
+import { quoteJaasValue } from "../../core/config/security/jaas.ts";
+import { parseSuperUsers } from "../../core/config/security/super-users.ts";
+import { makeDirectoriesDurably, replaceFileDurably } from "../../runtime/disk/durable-files.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import { CertificateAuthority, type CertifiedKey } from "./certificates.ts";
 import {
   AUDIENCE,
   issuerUrls,
@@ -18,7 +18,7 @@ import {
   librdkafkaOAuth,
   type OAuthSettings,
   oauthBrokerProperties,
-} from "./oauth-clients.js";
+} from "./oauth-clients.ts";
 
 /** Certificates and users of a cluster that requires TLS and authentication. */
 export interface ClusterSecurity {

@@ -1,6 +1,6 @@
 // The settings with which clients and brokers use a local cluster's token issuer.
 
-import { quoteJaasValue } from "../../core/config/security/jaas.js";
+import { quoteJaasValue } from "../../core/config/security/jaas.ts";
 
 export const AUDIENCE = "kafka";
 /** System property that must list the URLs that Apache Kafka's clients and brokers may request, since 4.0. */
@@ -87,7 +87,7 @@ export function librdkafkaOAuth({ tokenUrl, clientId, clientSecret }: Client): R
 /** Returns an `oauthBearerProvider` for kafkajs, which requests a token for each login. */
 export function kafkajsProvider({ tokenUrl, clientId, clientSecret }: Client): () => Promise<{ value: string }> {
   return async () => {
-    const { requestToken } = await import("../../runtime/oauth/issuer-requests.js");
+    const { requestToken } = await import("../../runtime/oauth/issuer-requests.ts");
     const form = { grant_type: "client_credentials", client_id: clientId, client_secret: clientSecret };
     const endpoint = { url: tokenUrl, timeoutMs: TOKEN_TIMEOUT_MS };
     return { value: (await requestToken(endpoint, { client: clientId, userInfo: null, form })).token };

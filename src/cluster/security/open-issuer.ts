@@ -1,7 +1,7 @@
-import type { ClusterPlan } from "../plan.js";
-import { type ClusterSecurity, type SecurityOptions, saveSecurity } from "./cluster-security.js";
-import { checkPassword } from "./password-checks.js";
-import { newPrivateKey, TokenIssuer } from "./token-issuer.js";
+import type { ClusterPlan } from "../plan.ts";
+import { type ClusterSecurity, type SecurityOptions, saveSecurity } from "./cluster-security.ts";
+import { checkPassword } from "./password-checks.ts";
+import { newPrivateKey, TokenIssuer } from "./token-issuer.ts";
 
 /**
  * Starts the token issuer of a secured cluster, with the key and the port that it had before, if

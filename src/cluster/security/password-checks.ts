@@ -1,10 +1,10 @@
-import { BrokerLink } from "../../admin/client/broker-link.js";
-import { securedRuntime } from "../../admin/client/client-security.js";
-import { ISSUER_CLIENT_ID } from "../../core/security/issuer-check.js";
-import { Failure } from "../../runtime/failure.js";
-import { awakeRuntime } from "../awake-runtime.js";
-import type { ClusterPlan } from "../plan.js";
-import { type ClusterSecurity, javaSettings } from "./cluster-security.js";
+import { BrokerLink } from "../../admin/client/broker-link.ts";
+import { securedRuntime } from "../../admin/client/client-security.ts";
+import { ISSUER_CLIENT_ID } from "../../core/security/issuer-check.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { awakeRuntime } from "../awake-runtime.ts";
+import type { ClusterPlan } from "../plan.ts";
+import { type ClusterSecurity, javaSettings } from "./cluster-security.ts";
 
 const LOGIN_TIMEOUT_MS = 5_000;
 /** Time after which the next broker is tried too, so that a paused broker does not hold up tokens, in ms. */

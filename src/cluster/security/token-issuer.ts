@@ -12,9 +12,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { unescape as decodePercent } from "node:querystring";
 import { SignJWT, UnsecuredJWT } from "jose";
-import { constantTimeEquals } from "../../core/protocol/sasl/constant-time.js";
-import { clearTimeout, setTimeout, wallMs } from "../../runtime/time/real-time.js";
-import { AUDIENCE, issuerUrls, type TokenProblem } from "./oauth-clients.js";
+import { constantTimeEquals } from "../../core/protocol/sasl/constant-time.ts";
+import { clearTimeout, setTimeout, wallMs } from "../../runtime/time/real-time.ts";
+import { AUDIENCE, issuerUrls, type TokenProblem } from "./oauth-clients.ts";
 
 const HOST = "127.0.0.1";
 const ALGORITHM = "ES256";

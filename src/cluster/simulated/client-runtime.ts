@@ -1,10 +1,10 @@
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import { SeededRandom } from "../../core/base/random.js";
-import type { SimProcess } from "../../sim/kernel/process.js";
-import { START_WALL_MS } from "../../sim/kernel/simulation.js";
-import { SimTimers } from "../../sim/kernel/time.js";
-import { SIM_CODECS } from "../../sim/ports.js";
-import type { SimulatedCluster } from "./simulated-cluster.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import { SeededRandom } from "../../core/base/random.ts";
+import type { SimProcess } from "../../sim/kernel/process.ts";
+import { START_WALL_MS } from "../../sim/kernel/simulation.ts";
+import { SimTimers } from "../../sim/kernel/time.ts";
+import { SIM_CODECS } from "../../sim/ports.ts";
+import type { SimulatedCluster } from "./simulated-cluster.ts";
 
 /**
  * Returns the clock, timers and network of the client's process. The clock shows the exact virtual

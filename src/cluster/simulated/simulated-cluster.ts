@@ -1,14 +1,14 @@
-import { type BrokerEvent, EventFeed, type EventScope } from "../../core/base/events.js";
-import { Failure } from "../../runtime/failure.js";
-import type { FaultState } from "../../runtime/faults/fault-state.js";
-import { BROKER_PORT, type BrokerOptions, BrokerProgram, CLUSTER_ID } from "../../sim/broker-program.js";
-import { SimCluster } from "../../sim/cluster.js";
-import type { SimProcess } from "../../sim/kernel/process.js";
-import type { SimNode } from "../../sim/sim-node.js";
-import { clusterDefaults } from "../cluster-defaults.js";
-import { ClusterFaults } from "../faults/cluster-faults.js";
-import { corruptLog } from "../faults/corrupt-log.js";
-import type { Corruption, CorruptionSpec } from "../faults/corruption.js";
+import { type BrokerEvent, EventFeed, type EventScope } from "../../core/base/events.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { FaultState } from "../../runtime/faults/fault-state.ts";
+import { BROKER_PORT, type BrokerOptions, BrokerProgram, CLUSTER_ID } from "../../sim/broker-program.ts";
+import { SimCluster } from "../../sim/cluster.ts";
+import type { SimProcess } from "../../sim/kernel/process.ts";
+import type { SimNode } from "../../sim/sim-node.ts";
+import { clusterDefaults } from "../cluster-defaults.ts";
+import { ClusterFaults } from "../faults/cluster-faults.ts";
+import { corruptLog } from "../faults/corrupt-log.ts";
+import type { Corruption, CorruptionSpec } from "../faults/corruption.ts";
 import {
   type BrokerState,
   type RunningBroker,
@@ -16,7 +16,7 @@ import {
   requireBroker,
   STOP_LIMIT_MS,
   subscribeToAll,
-} from "../running-cluster.js";
+} from "../running-cluster.ts";
 
 const BROKER_COUNT = 3;
 /** Typical latencies of an idle local network and a laptop's disks. */

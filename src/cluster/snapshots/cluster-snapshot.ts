@@ -1,11 +1,11 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { MetadataFloors } from "../../core/metadata/restored-metadata.js";
-import type { Clock, Compression, Digest } from "../../core/ports/index.js";
-import { BOOTSTRAP_FILE, encodeBootstrap } from "../../core/server/bootstrap-file.js";
-import { METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/files/file-names.js";
-import type { MemoryTree } from "../../core/storage/files/memory-tree.js";
-import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
-import type { ClusterSecurity } from "../security/cluster-security.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { MetadataFloors } from "../../core/metadata/restored-metadata.ts";
+import type { Clock, Compression, Digest } from "../../core/ports/index.ts";
+import { BOOTSTRAP_FILE, encodeBootstrap } from "../../core/server/bootstrap-file.ts";
+import { METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/files/file-names.ts";
+import type { MemoryTree } from "../../core/storage/files/memory-tree.ts";
+import type { TimeSkip } from "../../runtime/time/skipping-clock.ts";
+import type { ClusterSecurity } from "../security/cluster-security.ts";
 
 /** The state of a cluster at one point in time. */
 export interface ClusterSnapshot {

@@ -1,5 +1,5 @@
-import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
-import { MAX_LOCAL_BROKERS } from "../local-cluster-options.js";
+import type { TimeSkip } from "../../runtime/time/skipping-clock.ts";
+import { MAX_LOCAL_BROKERS } from "../local-cluster-options.ts";
 
 /**
  * The first line of an uncompressed snapshot file. The contents of the brokers' files follow it.

@@ -1,7 +1,7 @@
-import { imageFromSnapshot, snapshotRecords } from "../../core/metadata/snapshot.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { MemoryTree } from "../../core/storage/files/memory-tree.js";
-import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
+import { imageFromSnapshot, snapshotRecords } from "../../core/metadata/snapshot.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
+import { MemoryTree } from "../../core/storage/files/memory-tree.ts";
+import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.ts";
 
 /** A snapshot that can be sent to another process. Unlike a snapshot file, it keeps its secrets and its clock. */
 export interface PlainSnapshot extends Omit<ClusterSnapshot, "disks" | "image"> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { portableProperties } from "./portable.js";
+import { portableProperties } from "./portable.ts";
 
 test("a snapshot file omits any property whose name mentions a password or a secret", () => {
   const properties = { "plugin.password": "a", "plugin.client.secret": "b", "num.partitions": "3" };

@@ -1,5 +1,5 @@
-import { isBackupReport } from "../../core/base/backup-time.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
+import { isBackupReport } from "../../core/base/backup-time.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
 
 /**
  * Matches broker properties that are neither written to snapshot files nor read from them: secrets,

@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { MemoryTree } from "../../core/storage/files/memory-tree.js";
-import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
-import { readSnapshotFile, writeSnapshotFile } from "./snapshot-file.js";
+import { imageFromSnapshot } from "../../core/metadata/snapshot.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
+import { MemoryTree } from "../../core/storage/files/memory-tree.ts";
+import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.ts";
+import { readSnapshotFile, writeSnapshotFile } from "./snapshot-file.ts";
 
 const LOG = new Uint8Array(200_000).fill(7);
 const TAKEN_AT = Date.UTC(2026, 0, 1);

@@ -4,18 +4,18 @@ import { rm } from "node:fs/promises";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
-import { imageFromSnapshot, snapshotRecords } from "../../core/metadata/snapshot.js";
-import { BOOTSTRAP_FILE, decodeBootstrap, encodeBootstrap } from "../../core/server/bootstrap-file.js";
-import { isDeletedDirectoryName, METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/files/file-names.js";
-import { FileBytes, MemoryTree } from "../../core/storage/files/memory-tree.js";
-import { NodeCompression } from "../../runtime/codecs/compression.js";
-import { loadDigest } from "../../runtime/codecs/digest.js";
-import { renameWhenReleased } from "../../runtime/disk/held-files.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { RELEASE } from "../../runtime/release.js";
-import { wallMs } from "../../runtime/time/real-time.js";
-import { asFailure } from "../system-failure.js";
-import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
+import { imageFromSnapshot, snapshotRecords } from "../../core/metadata/snapshot.ts";
+import { BOOTSTRAP_FILE, decodeBootstrap, encodeBootstrap } from "../../core/server/bootstrap-file.ts";
+import { isDeletedDirectoryName, METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/files/file-names.ts";
+import { FileBytes, MemoryTree } from "../../core/storage/files/memory-tree.ts";
+import { NodeCompression } from "../../runtime/codecs/compression.ts";
+import { loadDigest } from "../../runtime/codecs/digest.ts";
+import { renameWhenReleased } from "../../runtime/disk/held-files.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { RELEASE } from "../../runtime/release.ts";
+import { wallMs } from "../../runtime/time/real-time.ts";
+import { asFailure } from "../system-failure.ts";
+import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.ts";
 import {
   encodeManifest,
   isSnapshotStart,
@@ -24,8 +24,8 @@ import {
   type ManifestFile,
   parseManifest,
   sumOf,
-} from "./manifest.js";
-import { isPortableRecord, portableProperties } from "./portable.js";
+} from "./manifest.ts";
+import { isPortableRecord, portableProperties } from "./portable.ts";
 
 /** A fast gzip level, because records are usually compressed already. */
 const GZIP_LEVEL = 3;

@@ -1,19 +1,19 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { parseProperties } from "../../core/config/properties.js";
-import { readStoredMetadata, type StoredMetadata } from "../../core/server/stored-metadata.js";
-import { MemoryTree } from "../../core/storage/files/memory-tree.js";
-import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { createNodePorts } from "../../runtime/process/ports.js";
-import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
-import { clusterDefaults } from "../cluster-defaults.js";
-import { openPersistentDirectory, release } from "../data-directory.js";
-import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
-import { MAX_CONTENT_BYTES } from "./manifest.js";
-import { portableProperties } from "./portable.js";
-import { tooLargeFailure } from "./snapshot-file.js";
-import { requireUntiered } from "./untiered.js";
+import { parseProperties } from "../../core/config/properties.ts";
+import { readStoredMetadata, type StoredMetadata } from "../../core/server/stored-metadata.ts";
+import { MemoryTree } from "../../core/storage/files/memory-tree.ts";
+import { MemoryDisk } from "../../runtime/disk/memory-disk.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { createNodePorts } from "../../runtime/process/ports.ts";
+import type { TimeSkip } from "../../runtime/time/skipping-clock.ts";
+import { clusterDefaults } from "../cluster-defaults.ts";
+import { openPersistentDirectory, release } from "../data-directory.ts";
+import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.ts";
+import { MAX_CONTENT_BYTES } from "./manifest.ts";
+import { portableProperties } from "./portable.ts";
+import { tooLargeFailure } from "./snapshot-file.ts";
+import { requireUntiered } from "./untiered.ts";
 
 /** Some systems prevent other processes from reading this file while it is locked. */
 const LOCK_FILE = ".lock";

@@ -1,6 +1,6 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { describeTieredTopics } from "../../core/metadata/tiered-topics.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { describeTieredTopics } from "../../core/metadata/tiered-topics.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 /** Throws a `Failure` if the cluster has tiered topics. A restored copy would delete the original's remote segments. */
 export function requireUntiered(image: MetadataImage): void {

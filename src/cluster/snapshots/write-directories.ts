@@ -1,14 +1,14 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
-import { adoptCopy } from "../../core/storage/directories/previous-run.js";
-import { NodeCompression } from "../../runtime/codecs/compression.js";
-import { loadDigest } from "../../runtime/codecs/digest.js";
-import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
-import { bootId } from "../../runtime/time/boot-id.js";
-import type { SkippingClock } from "../../runtime/time/skipping-clock.js";
-import type { BrokerPlan } from "../plan.js";
-import { type ClusterSnapshot, memoryDirectoryOf, restoredDisks } from "./cluster-snapshot.js";
+import { MetadataFloors } from "../../core/metadata/restored-metadata.ts";
+import { adoptCopy } from "../../core/storage/directories/previous-run.ts";
+import { NodeCompression } from "../../runtime/codecs/compression.ts";
+import { loadDigest } from "../../runtime/codecs/digest.ts";
+import { MemoryDisk } from "../../runtime/disk/memory-disk.ts";
+import { bootId } from "../../runtime/time/boot-id.ts";
+import type { SkippingClock } from "../../runtime/time/skipping-clock.ts";
+import type { BrokerPlan } from "../plan.ts";
+import { type ClusterSnapshot, memoryDirectoryOf, restoredDisks } from "./cluster-snapshot.ts";
 
 /** Writes the files of a snapshot into the log directories of brokers that are not running yet. */
 export function writeDirectories(

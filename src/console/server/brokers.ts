@@ -1,11 +1,11 @@
-import { type Admin, connectToBroker } from "../../admin/admin.js";
-import type { BrokerLink } from "../../admin/client/broker-link.js";
-import { fetchVersions } from "../../admin/client/broker-versions.js";
-import { describeLogDirectories } from "../../admin/log-directories.js";
-import { Failure } from "../../runtime/failure.js";
-import type { BrokerReport } from "../shapes.js";
-import { detectSoftware } from "./software.js";
-import type { Target } from "./target.js";
+import { type Admin, connectToBroker } from "../../admin/admin.ts";
+import type { BrokerLink } from "../../admin/client/broker-link.ts";
+import { fetchVersions } from "../../admin/client/broker-versions.ts";
+import { describeLogDirectories } from "../../admin/log-directories.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { BrokerReport } from "../shapes.ts";
+import { detectSoftware } from "./software.ts";
+import type { Target } from "./target.ts";
 
 /**
  * Returns all brokers in the metadata, each with its leaders, replicas, software and log

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Hono } from "hono";
-import { addPages } from "./built-files.js";
+import { addPages } from "./built-files.ts";
 
 test("the page for simulated brokers shows build instructions if its files have not been built", async () => {
   const app = new Hono();

@@ -5,8 +5,8 @@ import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import type { Context, Hono } from "hono";
 import { html } from "hono/html";
-import { DISTRIBUTION } from "../../runtime/distribution.js";
-import { contentSecurityPolicy } from "./guard.js";
+import { DISTRIBUTION } from "../../runtime/distribution.ts";
+import { contentSecurityPolicy } from "./guard.ts";
 
 declare module "hono" {
   interface ContextVariableMap {

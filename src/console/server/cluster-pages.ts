@@ -1,22 +1,22 @@
 import { Hono } from "hono";
 import { mount } from "hono/mount";
-import type { HttpAddress } from "../../admin/client/broker-link.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import type { RegistryAccess } from "../../admin/registry/registry-access.js";
-import { SchemaRegistry } from "../../admin/registry/schema-registry.js";
-import { courseRoutes } from "../../learn/server/routes.js";
-import { Scratch } from "../../learn/server/scratch.js";
-import { CLUSTERS_PATH } from "../shapes.js";
-import { addPages } from "./built-files.js";
-import { ConnectClient } from "./connect/connect-client.js";
-import { eventStream } from "./feed/event-response.js";
-import { ConsoleFeed } from "./feed/feed.js";
-import { ProcessHistory } from "./feed/process-history.js";
-import { type GuardOptions, guard } from "./guard.js";
-import { HistoryRecorder } from "./history-recorder.js";
-import { addRoutes } from "./routes/routes.js";
-import { addServiceRoutes } from "./routes/service-routes.js";
-import type { Target } from "./target.js";
+import type { HttpAddress } from "../../admin/client/broker-link.ts";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import { SchemaRegistry } from "../../admin/registry/schema-registry.ts";
+import { courseRoutes } from "../../learn/server/routes.ts";
+import { Scratch } from "../../learn/server/scratch.ts";
+import { CLUSTERS_PATH } from "../shapes.ts";
+import { addPages } from "./built-files.ts";
+import { ConnectClient } from "./connect/connect-client.ts";
+import { eventStream } from "./feed/event-response.ts";
+import { ConsoleFeed } from "./feed/feed.ts";
+import { ProcessHistory } from "./feed/process-history.ts";
+import { type GuardOptions, guard } from "./guard.ts";
+import { HistoryRecorder } from "./history-recorder.ts";
+import { addRoutes } from "./routes/routes.ts";
+import { addServiceRoutes } from "./routes/service-routes.ts";
+import type { Target } from "./target.ts";
 
 /** Options for one of the console's clusters and its associated services. */
 export interface ClusterOptions {

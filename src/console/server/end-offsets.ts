@@ -1,8 +1,8 @@
-import type { Admin } from "../../admin/admin.js";
-import { logOffsets } from "../../admin/records/partition-offsets.js";
-import { describeTopics } from "../../admin/topics/topics.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import type { TopicEndOffsets } from "../shapes.js";
+import type { Admin } from "../../admin/admin.ts";
+import { logOffsets } from "../../admin/records/partition-offsets.ts";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import type { TopicEndOffsets } from "../shapes.ts";
 
 /**
  * Returns the sum of the end offsets of each topic's partitions, and the number of partitions in

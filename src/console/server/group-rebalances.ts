@@ -1,8 +1,8 @@
-import { findRebalance } from "../../admin/groups/group-rebalance.js";
-import type { RebalanceReport } from "../../admin/groups/group-rebalance-report.js";
-import { dropOldest } from "./feed/committed-changes.js";
-import type { RouteFeed } from "./served-cluster.js";
-import type { Target } from "./target.js";
+import { findRebalance } from "../../admin/groups/group-rebalance.ts";
+import type { RebalanceReport } from "../../admin/groups/group-rebalance-report.ts";
+import { dropOldest } from "./feed/committed-changes.ts";
+import type { RouteFeed } from "./served-cluster.ts";
+import type { Target } from "./target.ts";
 
 /** The parts of a group's description that show whether it has rebalanced. */
 interface DescribedGroup {

@@ -1,6 +1,6 @@
-import type { Admin } from "../../admin/admin.js";
-import { reportApplications } from "../../admin/applications/applications.js";
-import type { Suspect } from "../../admin/applications/group-incidents.js";
+import type { Admin } from "../../admin/admin.ts";
+import { reportApplications } from "../../admin/applications/applications.ts";
+import type { Suspect } from "../../admin/applications/group-incidents.ts";
 import {
   fetchGroupStates,
   type GroupProgress,
@@ -8,17 +8,17 @@ import {
   measureProgress,
   type RequestedGroup,
   sumLags,
-} from "../../admin/groups/group-lags.js";
-import { fetchNextUnread, type NextUnread, timeBehind } from "../../admin/groups/next-unread.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { MIN_PATIENCE_MS, type OverduePartition } from "../../core/server/applications/group-verdict.js";
-import { Failure } from "../../runtime/failure.js";
-import { LagHistory } from "../lag-history.js";
-import { MAX_GROUPS_PER_ROUND } from "../lag-rounds.js";
-import type { ClusterLag, GroupStanding } from "../shapes.js";
-import { classifyLag, describeState } from "../why-lag.js";
-import { groupsToMeasure, listKnownGroups } from "./groups.js";
-import type { Target } from "./target.js";
+} from "../../admin/groups/group-lags.ts";
+import { fetchNextUnread, type NextUnread, timeBehind } from "../../admin/groups/next-unread.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { MIN_PATIENCE_MS, type OverduePartition } from "../../core/server/applications/group-verdict.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { LagHistory } from "../lag-history.ts";
+import { MAX_GROUPS_PER_ROUND } from "../lag-rounds.ts";
+import type { ClusterLag, GroupStanding } from "../shapes.ts";
+import { classifyLag, describeState } from "../why-lag.ts";
+import { groupsToMeasure, listKnownGroups } from "./groups.ts";
+import type { Target } from "./target.ts";
 
 /** Time after which the next records of a group that has not moved are read again, in ms. */
 const KEPT_MS = 60_000;

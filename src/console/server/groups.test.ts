@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeReset, parseReset } from "./groups.js";
-import { FieldFailure } from "./routes/request-fields.js";
+import { describeReset, parseReset } from "./groups.ts";
+import { FieldFailure } from "./routes/request-fields.ts";
 
 test("a reset request is validated field by field and defaults to a dry run", () => {
   assert.deepEqual(parseReset({ to: "shift", value: -3, dryRun: false }), { to: "shift", value: -3, dryRun: false });

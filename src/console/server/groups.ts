@@ -1,6 +1,6 @@
-import type { Admin } from "../../admin/admin.js";
-import { describeGroupWithoutLags } from "../../admin/groups/group-description.js";
-import { comparePartitions, measureProgress, sumLags } from "../../admin/groups/group-lags.js";
+import type { Admin } from "../../admin/admin.ts";
+import { describeGroupWithoutLags } from "../../admin/groups/group-description.ts";
+import { comparePartitions, measureProgress, sumLags } from "../../admin/groups/group-lags.ts";
 import {
   byPartitionName,
   commitOffsets,
@@ -11,16 +11,16 @@ import {
   type ResetPlan as Move,
   planResets,
   type ResetTarget,
-} from "../../admin/groups/groups.js";
-import { fetchNextUnread } from "../../admin/groups/next-unread.js";
-import { partitionLag } from "../../admin/groups/partition-lag.js";
-import { exportOffsets, planImport } from "../../admin/groups/saved-offsets.js";
-import { missingTopics } from "../../admin/lookups.js";
-import type { PartitionReading } from "../../admin/reports.js";
-import { groupPartitionsByTopic, nameOf } from "../../core/base/topic-partition.js";
-import type { Reading } from "../shapes.js";
-import { liveFirst } from "../sort.js";
-import { FieldFailure } from "./routes/request-fields.js";
+} from "../../admin/groups/groups.ts";
+import { fetchNextUnread } from "../../admin/groups/next-unread.ts";
+import { partitionLag } from "../../admin/groups/partition-lag.ts";
+import { exportOffsets, planImport } from "../../admin/groups/saved-offsets.ts";
+import { missingTopics } from "../../admin/lookups.ts";
+import type { PartitionReading } from "../../admin/reports.ts";
+import { groupPartitionsByTopic, nameOf } from "../../core/base/topic-partition.ts";
+import type { Reading } from "../shapes.ts";
+import { liveFirst } from "../sort.ts";
+import { FieldFailure } from "./routes/request-fields.ts";
 
 export interface GroupSummary {
   readonly group: string;
@@ -228,7 +228,7 @@ async function planMoves(
     const saved =
       to === "group"
         ? await exportOffsets(admin, source, scope, onNote)
-        : (await import("../../admin/groups/offsets-reader.js")).parseOffsets(source, group, "Invalid file", onNote);
+        : (await import("../../admin/groups/offsets-reader.ts")).parseOffsets(source, group, "Invalid file", onNote);
     const plan = await planImport(admin, group, saved, scope);
     return { ...plan, notes: [...notes, ...plan.notes] };
   }

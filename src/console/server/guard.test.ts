@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Hono } from "hono";
-import { guard } from "./guard.js";
+import { guard } from "./guard.ts";
 
 test("each plain-text refusal has a code", async () => {
   const app = new Hono().use(guard({ host: "localhost", token: "secret" }));

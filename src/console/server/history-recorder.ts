@@ -1,14 +1,14 @@
-import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client/client-runtime.js";
-import { fetchProgress } from "../../admin/groups/group-lags.js";
-import { Failure } from "../../runtime/failure.js";
-import { LagHistory } from "../lag-history.js";
-import { HISTORY_MS, type Throughput } from "../shapes.js";
-import { MIN_SAMPLE_GAP_MS, ThroughputHistory } from "../throughput-history.js";
-import { sumEndOffsetsByTopic } from "./end-offsets.js";
-import { groupsToMeasure, listKnownGroups } from "./groups.js";
-import { LastKnown } from "./last-known.js";
-import type { Target } from "./target.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { ScheduledCall } from "../../admin/client/client-runtime.ts";
+import { fetchProgress } from "../../admin/groups/group-lags.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { LagHistory } from "../lag-history.ts";
+import { HISTORY_MS, type Throughput } from "../shapes.ts";
+import { MIN_SAMPLE_GAP_MS, ThroughputHistory } from "../throughput-history.ts";
+import { sumEndOffsetsByTopic } from "./end-offsets.ts";
+import { groupsToMeasure, listKnownGroups } from "./groups.ts";
+import { LastKnown } from "./last-known.ts";
+import type { Target } from "./target.ts";
 
 const MIN_PAUSE_MS = 5_000;
 /** Ratio of a pause to the duration of the preceding round, so that large clusters are sampled less often. */

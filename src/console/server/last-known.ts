@@ -1,10 +1,10 @@
-import { type DeniedFailure, isDenial, type Right } from "../../admin/access/rights.js";
-import type { Admin } from "../../admin/admin.js";
-import { NotAcceptedFailure } from "../../admin/client/connection-advice.js";
-import { NoResponseFailure } from "../../runtime/failure.js";
-import type { Dated } from "../shapes.js";
-import { dropOldest } from "./feed/committed-changes.js";
-import type { Target } from "./target.js";
+import { type DeniedFailure, isDenial, type Right } from "../../admin/access/rights.ts";
+import type { Admin } from "../../admin/admin.ts";
+import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
+import { NoResponseFailure } from "../../runtime/failure.ts";
+import type { Dated } from "../shapes.ts";
+import { dropOldest } from "./feed/committed-changes.ts";
+import type { Target } from "./target.ts";
 
 /** Maximum number of single topics and groups whose state is kept. */
 const MAX_DETAILS = 20;

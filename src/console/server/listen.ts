@@ -1,7 +1,7 @@
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { Failure, ListenFailure } from "../../runtime/failure.js";
-import { createTlsServer, type TlsFiles } from "./tls-server.js";
+import { Failure, ListenFailure } from "../../runtime/failure.ts";
+import { createTlsServer, type TlsFiles } from "./tls-server.ts";
 
 export interface HttpListener {
   readonly port: number;

@@ -1,11 +1,11 @@
-import type { Admin } from "../../admin/admin.js";
-import { configEntries } from "../../admin/configs.js";
-import { logOffsets } from "../../admin/records/partition-offsets.js";
-import { fetchEligibleReplicas, fetchReplicaEndOffset } from "../../admin/topics/replica-state.js";
-import { describeTopics } from "../../admin/topics/topics.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import type { PartitionView } from "../event.js";
+import type { Admin } from "../../admin/admin.ts";
+import { configEntries } from "../../admin/configs.ts";
+import { logOffsets } from "../../admin/records/partition-offsets.ts";
+import { fetchEligibleReplicas, fetchReplicaEndOffset } from "../../admin/topics/replica-state.ts";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import type { PartitionView } from "../event.ts";
 
 /**
  * Returns the state of a partition as the Kafka protocol reports it. Throws a `Failure` if the

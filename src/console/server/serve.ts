@@ -1,15 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { mount } from "hono/mount";
-import type { RegistryAccess } from "../../admin/registry/registry-access.js";
-import type { RunningCluster } from "../../cluster/running-cluster.js";
-import { hostPortText } from "../../core/base/network-address.js";
-import { CLUSTERS_PATH } from "../shapes.js";
-import { type ClusterOptions, ClusterPages, type ClusterTarget } from "./cluster-pages.js";
-import { type GuardOptions, isCanonicalLoopbackHost } from "./guard.js";
-import { listen } from "./listen.js";
-import { brokerAddresses, Target } from "./target.js";
-import type { SignInOptions } from "./team/team-console.js";
-import type { TlsFiles } from "./tls-server.js";
+import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import type { RunningCluster } from "../../cluster/running-cluster.ts";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { CLUSTERS_PATH } from "../shapes.ts";
+import { type ClusterOptions, ClusterPages, type ClusterTarget } from "./cluster-pages.ts";
+import { type GuardOptions, isCanonicalLoopbackHost } from "./guard.ts";
+import { listen } from "./listen.ts";
+import { brokerAddresses, Target } from "./target.ts";
+import type { SignInOptions } from "./team/team-console.ts";
+import type { TlsFiles } from "./tls-server.ts";
 
 export interface ConsoleServer {
   readonly url: string;
@@ -99,7 +99,7 @@ async function serveTargets(
   const pages =
     signIn === undefined
       ? sharedPages(served, guard)
-      : new (await import("./team/team-console.js")).TeamConsole(served, guard, signIn);
+      : new (await import("./team/team-console.ts")).TeamConsole(served, guard, signIn);
   try {
     const server = await listen(pages.app.fetch, host, port, tls);
     return {

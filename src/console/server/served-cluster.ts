@@ -1,11 +1,11 @@
-import type { SchemaRegistry } from "../../admin/registry/schema-registry.js";
-import { FAULTS } from "../../cluster/faults/faults.js";
-import type { Process } from "../shapes.js";
-import type { ConnectClient } from "./connect/connect-client.js";
-import type { ConsoleFeed } from "./feed/feed.js";
-import type { ProcessHistory } from "./feed/process-history.js";
-import type { HistoryRecorder } from "./history-recorder.js";
-import type { Target } from "./target.js";
+import type { SchemaRegistry } from "../../admin/registry/schema-registry.ts";
+import { FAULTS } from "../../cluster/faults/faults.ts";
+import type { Process } from "../shapes.ts";
+import type { ConnectClient } from "./connect/connect-client.ts";
+import type { ConsoleFeed } from "./feed/feed.ts";
+import type { ProcessHistory } from "./feed/process-history.ts";
+import type { HistoryRecorder } from "./history-recorder.ts";
+import type { Target } from "./target.ts";
 
 /** Faults that can be injected only into Holdfast, because the brokers themselves simulate them. */
 const HOLDFAST_FAULTS: ReadonlySet<string> = new Set(["partition", "slow-disk"]);

@@ -1,10 +1,10 @@
-import type { Admin } from "../../admin/admin.js";
-import { configEntries } from "../../admin/configs.js";
-import { serverNameOf } from "../../cluster/broker-http.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { RELEASE } from "../../runtime/release.js";
-import type { Software } from "../shapes.js";
-import type { Target } from "./target.js";
+import type { Admin } from "../../admin/admin.ts";
+import { configEntries } from "../../admin/configs.ts";
+import { serverNameOf } from "../../cluster/broker-http.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { RELEASE } from "../../runtime/release.ts";
+import type { Software } from "../shapes.ts";
+import type { Target } from "./target.ts";
 
 /** Name of a config that only Holdfast has. It distinguishes Holdfast from Apache Kafka. */
 const OWN_CONFIG = "holdfast.ack.after";

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import { THIS_PROCESS } from "../../admin/client/this-process.js";
-import type { RunningCluster } from "../../cluster/running-cluster.js";
-import { Target } from "./target.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import { THIS_PROCESS } from "../../admin/client/this-process.ts";
+import type { RunningCluster } from "../../cluster/running-cluster.ts";
+import { Target } from "./target.ts";
 
 // An unhandled rejection would end `holdfast up` and its cluster. Here it fails the test.
 

@@ -1,9 +1,9 @@
-import { Admin } from "../../admin/admin.js";
-import type { Address, HttpAddress } from "../../admin/client/broker-link.js";
-import type { ClientRuntime, RecordPorts } from "../../admin/client/client-runtime.js";
-import { THIS_PROCESS } from "../../admin/client/this-process.js";
-import type { RunningCluster } from "../../cluster/running-cluster.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
+import { Admin } from "../../admin/admin.ts";
+import type { Address, HttpAddress } from "../../admin/client/broker-link.ts";
+import type { ClientRuntime, RecordPorts } from "../../admin/client/client-runtime.ts";
+import { THIS_PROCESS } from "../../admin/client/this-process.ts";
+import type { RunningCluster } from "../../cluster/running-cluster.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
 
 const RETRY_PAUSE_MS = 50;
 /** Timeout of a request, in ms. */

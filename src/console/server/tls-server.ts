@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import type { RequestListener } from "node:http";
 import type { Server } from "node:https";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { clearInterval, setInterval } from "../../runtime/time/real-time.js";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { clearInterval, setInterval } from "../../runtime/time/real-time.ts";
 
 const RELOAD_MS = 60_000;
 

@@ -1,13 +1,13 @@
-import type { Admin } from "../../admin/admin.js";
-import { configsWithFallbacks } from "../../admin/config-fallbacks.js";
-import { logOffsets } from "../../admin/records/partition-offsets.js";
-import { fetchAllEligibleReplicas } from "../../admin/topics/replica-state.js";
-import { withTiers } from "../../admin/topics/tiers.js";
-import { fetchLeaderSizes, sumTopic } from "../../admin/topics/topic-figures.js";
-import { describeTopics } from "../../admin/topics/topics.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { Failure } from "../../runtime/failure.js";
-import type { Problem, TopicDetail } from "../shapes.js";
+import type { Admin } from "../../admin/admin.ts";
+import { configsWithFallbacks } from "../../admin/config-fallbacks.ts";
+import { logOffsets } from "../../admin/records/partition-offsets.ts";
+import { fetchAllEligibleReplicas } from "../../admin/topics/replica-state.ts";
+import { withTiers } from "../../admin/topics/tiers.ts";
+import { fetchLeaderSizes, sumTopic } from "../../admin/topics/topic-figures.ts";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { Problem, TopicDetail } from "../shapes.ts";
 
 /** Returns a topic with the offsets and size of each partition. Unknown values are −1. */
 export async function fetchTopicDetail(admin: Admin, name: string): Promise<TopicDetail> {

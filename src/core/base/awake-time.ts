@@ -1,4 +1,4 @@
-import type { Ports, Timer, Timers } from "../ports/index.js";
+import type { Ports, Timer, Timers } from "../ports/index.ts";
 
 /**
  * Returns the monotonic time without the stalls of this event loop, in ms. Timeouts use it, because

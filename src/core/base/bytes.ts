@@ -1,4 +1,4 @@
-import { assert } from "./assert.js";
+import { assert } from "./assert.ts";
 
 /**
  * Functions that read and write big-endian integers at `bytes[at]`. They use shifts, which avoids a

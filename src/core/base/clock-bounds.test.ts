@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { combineSamples, observedAt } from "./clock-bounds.js";
+import { combineSamples, observedAt } from "./clock-bounds.ts";
 
 test("the bounds on a remote time widen with its distance from the sample", () => {
   const sample = { tNs: 1_000_000, fromNs: 50_000, toNs: 60_000 };

@@ -1,5 +1,5 @@
-import type { Ports, Work } from "../ports/index.js";
-import type { Task } from "./tasks.js";
+import type { Ports, Work } from "../ports/index.ts";
+import type { Task } from "./tasks.ts";
 
 // Every replica runs the same code on the same data, so a bug that stops one node stops them all. A job therefore
 // catches its errors, calls `contain`, and drops its own state. Code that changes shared state throws `fatal` errors,

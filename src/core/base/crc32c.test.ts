@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { crc32c, crc32cUpdate } from "./crc32c.js";
+import { crc32c, crc32cUpdate } from "./crc32c.ts";
 
 const encodeText = (s: string) => new TextEncoder().encode(s);
 

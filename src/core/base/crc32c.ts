@@ -1,4 +1,4 @@
-import { readInt32 } from "./bytes.js";
+import { readInt32 } from "./bytes.ts";
 
 export const REFLECTED_POLYNOMIAL = 0x82f63b78;
 

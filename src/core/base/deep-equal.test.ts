@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { deepEqual } from "./deep-equal.js";
-import { PersistentMap } from "./persistent-map.js";
+import { deepEqual } from "./deep-equal.ts";
+import { PersistentMap } from "./persistent-map.ts";
 
 test("plain data with equal content is equal", () => {
   const value = () => ({

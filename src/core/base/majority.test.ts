@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { majorityView } from "./majority.js";
+import { majorityView } from "./majority.ts";
 
 const VALUES = [-1, 2, 10, 11, Number.POSITIVE_INFINITY];
 

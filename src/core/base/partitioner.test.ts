@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { partitionForKey } from "./partitioner.js";
+import { partitionForKey } from "./partitioner.ts";
 
 // Results of BuiltInPartitioner.partitionForKey in Apache Kafka 4.3.1 with one million partitions.
 const VECTORS: [string, number][] = [

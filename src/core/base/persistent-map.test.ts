@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PersistentMap } from "./persistent-map.js";
-import { SeededRandom } from "./random.js";
+import { PersistentMap } from "./persistent-map.ts";
+import { SeededRandom } from "./random.ts";
 
 test("every version of a persistent map keeps matching a Map with the same changes", () => {
   for (let seed = 1; seed <= 20; seed++) {

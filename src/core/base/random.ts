@@ -1,4 +1,4 @@
-import type { Random } from "../ports/random.js";
+import type { Random } from "../ports/random.ts";
 
 /**
  * sfc32, a small and fast seeded generator. A seed must always produce the same sequence, because

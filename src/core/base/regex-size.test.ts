@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { regexRejection } from "../groups/consumer/regexes.js";
-import { SeededRandom } from "./random.js";
-import { expandedSize, MAX_REGEX_SIZE } from "./regex-size.js";
+import { regexRejection } from "../groups/consumer/regexes.ts";
+import { SeededRandom } from "./random.ts";
+import { expandedSize, MAX_REGEX_SIZE } from "./regex-size.ts";
 
 test("counted repetitions multiply, unless their braces are quoted", () => {
   const sizes = {

@@ -1,4 +1,4 @@
-import type { Patterns } from "../ports/index.js";
+import type { Patterns } from "../ports/index.ts";
 
 /**
  * Approximates RE2 with JavaScript's RegExp, for the simulator, unit tests and browsers. RegExp can

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash, createHmac } from "node:crypto";
 import { test } from "node:test";
-import { hmacWith, sha256, sha512 } from "./sha2.js";
+import { hmacWith, sha256, sha512 } from "./sha2.ts";
 
 const lengths = [0, 1, 55, 56, 63, 64, 111, 112, 127, 128, 300];
 const bytesOf = (length: number): Uint8Array => Uint8Array.from({ length }, (_, i) => i * 7 + length);

@@ -1,4 +1,4 @@
-import { concatBytes } from "./bytes.js";
+import { concatBytes } from "./bytes.ts";
 
 /** The parameters that differ between SHA-256 and SHA-512 (FIPS 180-4). */
 interface Variant {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Task, TaskRunner, wait } from "./tasks.js";
+import { type Task, TaskRunner, wait } from "./tasks.ts";
 
 function setUp() {
   const events: unknown[] = [];

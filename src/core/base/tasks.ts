@@ -1,5 +1,5 @@
-import type { Timers } from "../ports/index.js";
-import { assert } from "./assert.js";
+import type { Timers } from "../ports/index.ts";
+import { assert } from "./assert.ts";
 
 /**
  * Work that spans several turns, like an async function with `yield*` for `await`. Any state may have changed after

@@ -1,4 +1,4 @@
-import type { Random } from "../ports/random.js";
+import type { Random } from "../ports/random.ts";
 
 /**
  * A 128-bit id in Kafka's format (22 characters of unpadded base64url). Ids can be compared as

@@ -1,6 +1,6 @@
-import { isControl, isTransactional, lastOffset, producerId } from "../protocol/records/batch.js";
-import { ControlType, controlTypeAt } from "../protocol/records/control.js";
-import type { RecordCursor } from "../protocol/records/cursor.js";
+import { isControl, isTransactional, lastOffset, producerId } from "../protocol/records/batch.ts";
+import { ControlType, controlTypeAt } from "../protocol/records/control.ts";
+import type { RecordCursor } from "../protocol/records/cursor.ts";
 
 export interface AbortedTransaction {
   readonly producerId: number;

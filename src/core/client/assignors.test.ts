@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { nameOf } from "../base/topic-partition.js";
-import { ASSIGNORS, type Assignor, assignPartitions, type Subscriber } from "./assignors.js";
+import { SeededRandom } from "../base/random.ts";
+import { nameOf } from "../base/topic-partition.ts";
+import { ASSIGNORS, type Assignor, assignPartitions, type Subscriber } from "./assignors.ts";
 
 function member(memberId: string, topics: string[], owned: string[] = [], generation = -1): Subscriber {
   const partitions = owned.map((name) => {

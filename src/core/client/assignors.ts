@@ -1,5 +1,5 @@
-import { nameOf, type TopicPartition } from "../base/topic-partition.js";
-import type { Subscription } from "./consumer-protocol.js";
+import { nameOf, type TopicPartition } from "../base/topic-partition.ts";
+import type { Subscription } from "./consumer-protocol.ts";
 
 /**
  * Partition assignment strategies, in the order in which a member offers them. Apache Kafka's

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConsumerProtocolSubscription } from "../protocol/consumer-protocol/subscription.js";
-import { encodePrefixed } from "../protocol/coordinator-record.js";
-import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from "./consumer-protocol.js";
+import { ConsumerProtocolSubscription } from "../protocol/consumer-protocol/subscription.ts";
+import { encodePrefixed } from "../protocol/coordinator-record.ts";
+import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from "./consumer-protocol.ts";
 
 const OWNED = [
   { topic: "orders", partition: 0 },

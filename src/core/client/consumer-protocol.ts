@@ -1,9 +1,9 @@
-import { readUint16 } from "../base/bytes.js";
-import { groupPartitionsByTopic, type TopicPartition } from "../base/topic-partition.js";
-import { decode } from "../protocol/codec.js";
-import { ConsumerProtocolAssignment } from "../protocol/consumer-protocol/assignment.js";
-import { ConsumerProtocolSubscription } from "../protocol/consumer-protocol/subscription.js";
-import { encodePrefixed } from "../protocol/coordinator-record.js";
+import { readUint16 } from "../base/bytes.ts";
+import { groupPartitionsByTopic, type TopicPartition } from "../base/topic-partition.ts";
+import { decode } from "../protocol/codec.ts";
+import { ConsumerProtocolAssignment } from "../protocol/consumer-protocol/assignment.ts";
+import { ConsumerProtocolSubscription } from "../protocol/consumer-protocol/subscription.ts";
+import { encodePrefixed } from "../protocol/coordinator-record.ts";
 
 /** First version that contains the member's owned partitions and their generation. */
 const SUBSCRIPTION_VERSION = 2;

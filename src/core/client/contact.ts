@@ -1,4 +1,4 @@
-import type { Clock, Ports } from "../ports/index.js";
+import type { Clock, Ports } from "../ports/index.ts";
 
 /**
  * A point in time read from two clocks, because neither can be trusted alone: the monotonic clock

@@ -1,11 +1,11 @@
-import type { Uuid } from "../base/uuid.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { Ports } from "../ports/index.js";
-import { type Api, Apis } from "../protocol/apis.js";
-import type { Input } from "../protocol/schema.js";
-import { ControllerLink, type ControllerLocation } from "./controller-link.js";
-import { type EffectTest, Forwarder } from "./forwarder.js";
-import type { CallHandler } from "./peer-link.js";
+import type { Uuid } from "../base/uuid.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { Ports } from "../ports/index.ts";
+import { type Api, Apis } from "../protocol/apis.ts";
+import type { Input } from "../protocol/schema.ts";
+import { ControllerLink, type ControllerLocation } from "./controller-link.ts";
+import { type EffectTest, Forwarder } from "./forwarder.ts";
+import type { CallHandler } from "./peer-link.ts";
 
 type EnvelopeApi = typeof Apis.Envelope;
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { NodeAddress } from "../ports/index.js";
-import { type Connection, type ConnectionHandler, NetworkError, type Ports } from "../ports/index.js";
-import { Apis } from "../protocol/apis.js";
-import { encodeResponse } from "../protocol/frames.js";
-import { TestPorts } from "../storage/testing/ports.js";
-import { ControllerLink } from "./controller-link.js";
+import type { NodeAddress } from "../ports/index.ts";
+import { type Connection, type ConnectionHandler, NetworkError, type Ports } from "../ports/index.ts";
+import { Apis } from "../protocol/apis.ts";
+import { encodeResponse } from "../protocol/frames.ts";
+import { TestPorts } from "../storage/testing/ports.ts";
+import { ControllerLink } from "./controller-link.ts";
 
 const DEAD: NodeAddress = { nodeId: 1, host: "h1", port: 9093 };
 

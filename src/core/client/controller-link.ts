@@ -1,10 +1,10 @@
-import { awakeMs, awakeTimers } from "../base/awake-time.js";
-import type { NodeAddress, Ports, Timer, TimerTask } from "../ports/index.js";
-import type { Api, ResponseOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { Input } from "../protocol/schema.js";
-import { type CallHandler, type NoResponse, PeerLink } from "./peer-link.js";
-import { Stamper } from "./stamper.js";
+import { awakeMs, awakeTimers } from "../base/awake-time.ts";
+import type { NodeAddress, Ports, Timer, TimerTask } from "../ports/index.ts";
+import type { Api, ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Input } from "../protocol/schema.ts";
+import { type CallHandler, type NoResponse, PeerLink } from "./peer-link.ts";
+import { Stamper } from "./stamper.ts";
 
 /** Location of the active controller, as far as this node knows. `RaftNode` implements it. */
 export interface ControllerLocation {

@@ -1,11 +1,11 @@
-import { EMPTY_BYTES } from "../base/bytes.js";
-import type { Uuid } from "../base/uuid.js";
-import { Apis, type ResponseOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import type { Input } from "../protocol/schema.js";
-import type { Attempts, ControllerLink } from "./controller-link.js";
-import type { CallHandler, NoResponse } from "./peer-link.js";
+import { EMPTY_BYTES } from "../base/bytes.ts";
+import type { Uuid } from "../base/uuid.ts";
+import { Apis, type ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import type { Input } from "../protocol/schema.ts";
+import type { Attempts, ControllerLink } from "./controller-link.ts";
+import type { CallHandler, NoResponse } from "./peer-link.ts";
 
 type EnvelopeApi = typeof Apis.Envelope;
 type Envelope = Input<EnvelopeApi["request"]>;

@@ -1,8 +1,8 @@
-import { awakeMs } from "../base/awake-time.js";
-import type { Loop, NodeAddress, Ports } from "../ports/index.js";
-import type { ApiVersionsResponse } from "../protocol/messages/18-api-versions.js";
-import { PeerLink, type PeerLinkListener } from "./peer-link.js";
-import { SlowestResponse } from "./slowest-response.js";
+import { awakeMs } from "../base/awake-time.ts";
+import type { Loop, NodeAddress, Ports } from "../ports/index.ts";
+import type { ApiVersionsResponse } from "../protocol/messages/18-api-versions.ts";
+import { PeerLink, type PeerLinkListener } from "./peer-link.ts";
+import { SlowestResponse } from "./slowest-response.ts";
 
 /** Delay before an unanswered probe is repeated on a new connection, in ms. */
 const REPEAT_MS = 200;

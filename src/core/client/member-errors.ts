@@ -1,4 +1,4 @@
-import { ErrorCode } from "../protocol/errors.js";
+import { ErrorCode } from "../protocol/errors.ts";
 
 /**
  * How a member of a consumer group continues after an error from the coordinator:

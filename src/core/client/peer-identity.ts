@@ -1,8 +1,8 @@
-import { UNKNOWN_NODE, type WrongPeer } from "../ports/index.js";
-import { type Api, Apis, type ResponseOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { ApiVersionsResponse } from "../protocol/messages/18-api-versions.js";
-import type { Input } from "../protocol/schema.js";
+import { UNKNOWN_NODE, type WrongPeer } from "../ports/index.ts";
+import { type Api, Apis, type ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { ApiVersionsResponse } from "../protocol/messages/18-api-versions.ts";
+import type { Input } from "../protocol/schema.ts";
 
 /** The process that a connection must lead to. Absent ids are not compared. */
 export interface ExpectedPeer {

@@ -1,6 +1,6 @@
-import { awakeMs } from "../base/awake-time.js";
-import { contain } from "../base/containment.js";
-import { hostPortText } from "../base/network-address.js";
+import { awakeMs } from "../base/awake-time.ts";
+import { contain } from "../base/containment.ts";
+import { hostPortText } from "../base/network-address.ts";
 import {
   NetworkError,
   type NodeAddress,
@@ -9,14 +9,14 @@ import {
   type TimerTask,
   UNKNOWN_NODE,
   type WrongPeer,
-} from "../ports/index.js";
-import { type Api, Apis, type ResponseOf } from "../protocol/apis.js";
-import type { Stamp } from "../protocol/header/request-header.js";
-import { type ApiVersionsResponse, OWN_CLIENT } from "../protocol/messages/18-api-versions.js";
-import type { Input } from "../protocol/schema.js";
-import { type Ask, identifyPeer } from "./peer-identity.js";
-import { type SentRequest, Session, type SessionOwner } from "./session.js";
-import type { Stamper, StampTerms } from "./stamper.js";
+} from "../ports/index.ts";
+import { type Api, Apis, type ResponseOf } from "../protocol/apis.ts";
+import type { Stamp } from "../protocol/header/request-header.ts";
+import { type ApiVersionsResponse, OWN_CLIENT } from "../protocol/messages/18-api-versions.ts";
+import type { Input } from "../protocol/schema.ts";
+import { type Ask, identifyPeer } from "./peer-identity.ts";
+import { type SentRequest, Session, type SessionOwner } from "./session.ts";
+import type { Stamper, StampTerms } from "./stamper.ts";
 
 /**
  * Why there is no response. Only `refused` and `unsupported` prove that the request did not take

@@ -1,11 +1,11 @@
-import { readInt32 } from "../base/bytes.js";
-import type { Connection, ConnectionHandler, Network, NetworkError } from "../ports/index.js";
-import type { Api, Apis, ResponseOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { decodeResponse, encodeRequest, FrameReader } from "../protocol/frames.js";
-import type { Stamp } from "../protocol/header/request-header.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
-import type { Input } from "../protocol/schema.js";
+import { readInt32 } from "../base/bytes.ts";
+import type { Connection, ConnectionHandler, Network, NetworkError } from "../ports/index.ts";
+import type { Api, Apis, ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { decodeResponse, encodeRequest, FrameReader } from "../protocol/frames.ts";
+import type { Stamp } from "../protocol/header/request-header.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
+import type { Input } from "../protocol/schema.ts";
 
 /**
  * A request in flight. The session's owner extends this type with its own data, such as the

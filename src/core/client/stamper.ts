@@ -1,6 +1,6 @@
-import type { Ports } from "../ports/index.js";
-import type { Api } from "../protocol/apis.js";
-import type { Leadership, Stamp } from "../protocol/header/request-header.js";
+import type { Ports } from "../ports/index.ts";
+import type { Api } from "../protocol/apis.ts";
+import type { Leadership, Stamp } from "../protocol/header/request-header.ts";
 
 /** What a call adds to the stamp of its request. */
 export interface StampTerms {

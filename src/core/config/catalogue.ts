@@ -1,19 +1,19 @@
-import type { ConfigDefinition, ConfigScope, ConfigType } from "./definition.js";
-import { brokerGroups } from "./definitions/broker-groups.js";
-import { brokerLog } from "./definitions/broker-log.js";
-import { brokerNetwork } from "./definitions/broker-network.js";
-import { brokerNode } from "./definitions/broker-node.js";
-import { brokerQuorum } from "./definitions/broker-quorum.js";
-import { brokerDynamicOnly, brokerQuotas } from "./definitions/broker-quotas.js";
-import { brokerReplication } from "./definitions/broker-replication.js";
-import { brokerSasl } from "./definitions/broker-sasl.js";
-import { brokerShareGroups } from "./definitions/broker-share-groups.js";
-import { brokerTieredStorage } from "./definitions/broker-tiered-storage.js";
-import { brokerTls } from "./definitions/broker-tls.js";
-import { brokerTransactions } from "./definitions/broker-transactions.js";
-import { clientMetricsConfigs } from "./definitions/client-metrics.js";
-import { groupConfigs } from "./definitions/group.js";
-import { topicConfigs } from "./definitions/topic.js";
+import type { ConfigDefinition, ConfigScope, ConfigType } from "./definition.ts";
+import { brokerGroups } from "./definitions/broker-groups.ts";
+import { brokerLog } from "./definitions/broker-log.ts";
+import { brokerNetwork } from "./definitions/broker-network.ts";
+import { brokerNode } from "./definitions/broker-node.ts";
+import { brokerQuorum } from "./definitions/broker-quorum.ts";
+import { brokerDynamicOnly, brokerQuotas } from "./definitions/broker-quotas.ts";
+import { brokerReplication } from "./definitions/broker-replication.ts";
+import { brokerSasl } from "./definitions/broker-sasl.ts";
+import { brokerShareGroups } from "./definitions/broker-share-groups.ts";
+import { brokerTieredStorage } from "./definitions/broker-tiered-storage.ts";
+import { brokerTls } from "./definitions/broker-tls.ts";
+import { brokerTransactions } from "./definitions/broker-transactions.ts";
+import { clientMetricsConfigs } from "./definitions/client-metrics.ts";
+import { groupConfigs } from "./definitions/group.ts";
+import { topicConfigs } from "./definitions/topic.ts";
 
 export type Definitions = ReadonlyMap<string, ConfigDefinition>;
 

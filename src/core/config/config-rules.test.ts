@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ControllerConfigs } from "../metadata/controller/options.js";
-import { ConfigResource } from "../metadata/image.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { ConfigRules } from "./config-rules.js";
-import { nodeConfigOf } from "./node-config-from.js";
+import type { ControllerConfigs } from "../metadata/controller/options.ts";
+import { ConfigResource } from "../metadata/image.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { ConfigRules } from "./config-rules.ts";
+import { nodeConfigOf } from "./node-config-from.ts";
 
 const { topic, broker, group, clientMetrics } = ConfigResource;
 

@@ -1,8 +1,8 @@
-import { assert } from "../base/assert.js";
-import { REGEXP_PATTERNS } from "../base/regexp-patterns.js";
-import { repeatedValues } from "../base/repeats.js";
-import type { Patterns } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
+import { assert } from "../base/assert.ts";
+import { REGEXP_PATTERNS } from "../base/regexp-patterns.ts";
+import { repeatedValues } from "../base/repeats.ts";
+import type { Patterns } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 import {
   type BrokerNames,
   brokerDefinitions,
@@ -13,12 +13,12 @@ import {
   groupDefinitions,
   type TopicNames,
   topicDefinitions,
-} from "./catalogue.js";
-import type { ConfigDefinition } from "./definition.js";
-import { ConfigSource, describeTopic } from "./describe.js";
-import { groupRanges } from "./group-ranges.js";
-import { validateAddressLimits } from "./node-checks.js";
-import type { NodeConfig } from "./node-config.js";
+} from "./catalogue.ts";
+import type { ConfigDefinition } from "./definition.ts";
+import { ConfigSource, describeTopic } from "./describe.ts";
+import { groupRanges } from "./group-ranges.ts";
+import { validateAddressLimits } from "./node-checks.ts";
+import type { NodeConfig } from "./node-config.ts";
 import {
   EffectiveBroker,
   EffectiveResource,
@@ -26,11 +26,11 @@ import {
   NO_BROKER_OVERRIDES,
   NO_OVERRIDES,
   type Overrides,
-} from "./settings.js";
-import { baseConfigName, isListenerTlsStore, isTlsStore } from "./synonyms.js";
-import { validateTieredTopic } from "./tiered-storage.js";
-import { ACCESS_PLUGINS } from "./unsupported.js";
-import { invalidValueMessage } from "./values.js";
+} from "./settings.ts";
+import { baseConfigName, isListenerTlsStore, isTlsStore } from "./synonyms.ts";
+import { validateTieredTopic } from "./tiered-storage.ts";
+import { ACCESS_PLUGINS } from "./unsupported.ts";
+import { invalidValueMessage } from "./values.ts";
 
 /** Ids of Kafka's ConfigResource.Type. */
 const TOPIC = 2;

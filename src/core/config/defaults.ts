@@ -1,7 +1,7 @@
-import { majorityOf } from "../base/majority.js";
-import type { ConfigDefinition } from "./definition.js";
-import { budgetedDefault } from "./memory/budget.js";
-import type { ConfigValues, NodeConfig } from "./node-config.js";
+import { majorityOf } from "../base/majority.ts";
+import type { ConfigDefinition } from "./definition.ts";
+import { budgetedDefault } from "./memory/budget.ts";
+import type { ConfigValues, NodeConfig } from "./node-config.ts";
 
 const REPLICATION_FACTOR = "default.replication.factor";
 const MIN_ISR = "min.insync.replicas";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeBroker, describeClientMetrics, describeCluster, describeGroup, describeTopic } from "./describe.js";
-import { nodeConfigOf } from "./node-config-from.js";
-import { NO_BROKER_OVERRIDES, NO_OVERRIDES } from "./settings.js";
+import { describeBroker, describeClientMetrics, describeCluster, describeGroup, describeTopic } from "./describe.ts";
+import { nodeConfigOf } from "./node-config-from.ts";
+import { NO_BROKER_OVERRIDES, NO_OVERRIDES } from "./settings.ts";
 
 const ALL = { keys: null, includeSynonyms: true, includeDocumentation: false };
 const node = nodeConfigOf({

@@ -4,13 +4,13 @@ import {
   dynamicOnlyDefinitions,
   groupDefinitions,
   topicDefinitions,
-} from "./catalogue.js";
-import { defaultReplicationFactor, defaultText } from "./defaults.js";
-import type { ConfigDefinition, ConfigType } from "./definition.js";
-import type { NodeConfig } from "./node-config.js";
-import { type BrokerOverrides, EffectiveBroker, EffectiveResource, type Overrides } from "./settings.js";
-import { baseConfigName, brokerSynonyms } from "./synonyms.js";
-import { canonicalText } from "./values.js";
+} from "./catalogue.ts";
+import { defaultReplicationFactor, defaultText } from "./defaults.ts";
+import type { ConfigDefinition, ConfigType } from "./definition.ts";
+import type { NodeConfig } from "./node-config.ts";
+import { type BrokerOverrides, EffectiveBroker, EffectiveResource, type Overrides } from "./settings.ts";
+import { baseConfigName, brokerSynonyms } from "./synonyms.ts";
+import { canonicalText } from "./values.ts";
 
 /** Ids of DescribeConfigsResponse.ConfigSource. */
 export const ConfigSource = {

@@ -1,7 +1,7 @@
-import { type ConfigSection, configSections } from "./catalogue.js";
-import type { ConfigDefinition, ConfigScope } from "./definition.js";
-import { findIgnoredReason, IGNORED_REASONS } from "./ignored-reasons.js";
-import { allowedValues } from "./values.js";
+import { type ConfigSection, configSections } from "./catalogue.ts";
+import type { ConfigDefinition, ConfigScope } from "./definition.ts";
+import { findIgnoredReason, IGNORED_REASONS } from "./ignored-reasons.ts";
+import { allowedValues } from "./values.ts";
 
 const HEAD = `# Configuration
 
@@ -16,7 +16,7 @@ Configs marked *no effect* exist for compatibility: they are validated and shown
 names those that are set. [The last section](#why-configs-have-no-effect) gives the reason for each. Tools that describe configs show
 those marked *unlisted* only if they are set.
 
-\`node scripts/configuration.mjs\` generates this page from \`src/core/config/definitions/\`, after a build.
+\`node scripts/configuration.mjs\` generates this page from \`src/core/config/definitions/\`.
 `;
 
 const SCOPES: readonly { readonly scope: ConfigScope; readonly head: string }[] = [

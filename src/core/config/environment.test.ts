@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { environmentProperties, listenersFromAdvertised } from "./environment.js";
+import { environmentProperties, listenersFromAdvertised } from "./environment.ts";
 
 function read(environment: Record<string, string>): Record<string, string> {
   return Object.fromEntries([...environmentProperties(environment)].map(([name, { value }]) => [name, value]));

@@ -1,7 +1,7 @@
-import { brokerDefinitions } from "./catalogue.js";
-import { defaultText } from "./defaults.js";
-import type { ConfigDefinition } from "./definition.js";
-import type { MemoryBudget } from "./memory/budget.js";
+import { brokerDefinitions } from "./catalogue.ts";
+import { defaultText } from "./defaults.ts";
+import type { ConfigDefinition } from "./definition.ts";
+import type { MemoryBudget } from "./memory/budget.ts";
 import type {
   ConfigValues,
   HostPort,
@@ -9,8 +9,8 @@ import type {
   NodeConfig,
   SecurityProtocol,
   VoterConfig,
-} from "./node-config.js";
-import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
+} from "./node-config.ts";
+import { type ConfigValue, DefinedValues, parseValue } from "./values.ts";
 
 /** Node settings that are derived from several properties. */
 export type NodeParts = Omit<NodeConfig, keyof ConfigValues | "properties" | "rack" | "ackAfter">;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeTextFile } from "./file-text.js";
+import { decodeTextFile } from "./file-text.ts";
 
 const TEXT = '{\r\n"city": "Köln"\r\n}';
 

@@ -1,4 +1,4 @@
-import type { BrokerNames, GroupNames } from "./catalogue.js";
+import type { BrokerNames, GroupNames } from "./catalogue.ts";
 
 /** A group config whose range is set by broker configs. */
 export interface GroupRange {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { agreedValue, GUARDED_CONFIGS } from "./guarded-configs.js";
+import { agreedValue, GUARDED_CONFIGS } from "./guarded-configs.ts";
 
 const { timestampType: _, ...GUARDS } = { ...GUARDED_CONFIGS.brokers, ...GUARDED_CONFIGS.voters };
 

@@ -1,4 +1,4 @@
-import { majorityView } from "../base/majority.js";
+import { majorityView } from "../base/majority.ts";
 
 export interface Guard {
   readonly name: string;

@@ -1,14 +1,14 @@
-import { type BrokerNames, brokerDefinitions } from "./catalogue.js";
-import { ListenerValues } from "./listener-values.js";
-import type { NodeConfig } from "./node-config.js";
-import type { Problems, SettingProblem } from "./problems.js";
-import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "./security/login-settings.js";
-import { findMechanism, MECHANISM_NAMES } from "./security/mechanisms/registry.js";
-import { PrincipalMapping } from "./security/principal-mapping.js";
-import { REGISTRY_PROTOCOL, registryListener } from "./security/registry-listener.js";
-import { findSimilarName } from "./similar-name.js";
-import { baseConfigName } from "./synonyms.js";
-import { parseValue } from "./values.js";
+import { type BrokerNames, brokerDefinitions } from "./catalogue.ts";
+import { ListenerValues } from "./listener-values.ts";
+import type { NodeConfig } from "./node-config.ts";
+import type { Problems, SettingProblem } from "./problems.ts";
+import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "./security/login-settings.ts";
+import { findMechanism, MECHANISM_NAMES } from "./security/mechanisms/registry.ts";
+import { PrincipalMapping } from "./security/principal-mapping.ts";
+import { REGISTRY_PROTOCOL, registryListener } from "./security/registry-listener.ts";
+import { findSimilarName } from "./similar-name.ts";
+import { baseConfigName } from "./synonyms.ts";
+import { parseValue } from "./values.ts";
 
 const OVERRIDE = /^listener\.name\.([^.]*)\./;
 

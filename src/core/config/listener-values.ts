@@ -1,7 +1,7 @@
-import { type BrokerNames, brokerDefinitions } from "./catalogue.js";
-import type { ConfigDefinition } from "./definition.js";
-import type { ConfigValues, NodeConfig } from "./node-config.js";
-import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
+import { type BrokerNames, brokerDefinitions } from "./catalogue.ts";
+import type { ConfigDefinition } from "./definition.ts";
+import type { ConfigValues, NodeConfig } from "./node-config.ts";
+import { type ConfigValue, DefinedValues, parseValue } from "./values.ts";
 
 /** Config values that record their source property, so that errors can name it. */
 export interface NamedValues extends ConfigValues {

@@ -1,5 +1,5 @@
-import type { HostPort, ListenerConfig, SecurityProtocol } from "./node-config.js";
-import type { Problems } from "./problems.js";
+import type { HostPort, ListenerConfig, SecurityProtocol } from "./node-config.ts";
+import type { Problems } from "./problems.ts";
 
 const PROTOCOLS: Readonly<Record<string, SecurityProtocol>> = { PLAINTEXT: 0, SSL: 1, SASL_PLAINTEXT: 2, SASL_SSL: 3 };
 const LISTENER = /^(.*):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;

@@ -1,11 +1,11 @@
-import { FORCE_CONFIGS, parseForcedConfigs } from "./emergency/forced-configs.js";
-import { parseSkippedRecords, SKIP_RECORDS } from "./emergency/skipped-records.js";
-import { groupRanges } from "./group-ranges.js";
-import type { ListenerConfig, NodeConfig } from "./node-config.js";
-import type { Problems } from "./problems.js";
-import { usesSasl, usesTls } from "./security/login-settings.js";
-import { parseSuperUsers } from "./security/super-users.js";
-import { findInvalidTopicDefault, NO_BROKER_OVERRIDES } from "./settings.js";
+import { FORCE_CONFIGS, parseForcedConfigs } from "./emergency/forced-configs.ts";
+import { parseSkippedRecords, SKIP_RECORDS } from "./emergency/skipped-records.ts";
+import { groupRanges } from "./group-ranges.ts";
+import type { ListenerConfig, NodeConfig } from "./node-config.ts";
+import type { Problems } from "./problems.ts";
+import { usesSasl, usesTls } from "./security/login-settings.ts";
+import { parseSuperUsers } from "./security/super-users.ts";
+import { findInvalidTopicDefault, NO_BROKER_OVERRIDES } from "./settings.ts";
 
 const ANY_ADDRESS = "0.0.0.0";
 const MIB = 1048576;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { defaultReplicationFactor } from "./defaults.js";
-import type { NodeConfig } from "./node-config.js";
-import { type ConfigSources, nodeConfigFrom, nodeConfigOf } from "./node-config-from.js";
-import { parseProperties } from "./properties.js";
+import { defaultReplicationFactor } from "./defaults.ts";
+import type { NodeConfig } from "./node-config.ts";
+import { type ConfigSources, nodeConfigFrom, nodeConfigOf } from "./node-config-from.ts";
+import { parseProperties } from "./properties.ts";
 
 const COMBINED = `
 process.roles=broker,controller

@@ -1,19 +1,19 @@
-import { brokerDefinitions } from "./catalogue.js";
-import type { ConfigFiles } from "./config-files.js";
-import { environmentProperties } from "./environment.js";
-import { FileNodeConfig, PropertyValues } from "./file-config.js";
-import { type ProtocolMap, parseHostPort, parseListeners, protocolMap } from "./listeners.js";
-import { memoryBudget, type ProcessLimits } from "./memory/budget.js";
-import { checkNode } from "./node-checks.js";
-import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.js";
-import { type ConfigProblem, Problems } from "./problems.js";
-import { badEscapeReason, type Property } from "./properties.js";
-import { resolveProviders } from "./providers.js";
-import { deriveSecurityProperties, isImageVariable, type ScramUser } from "./security/image-variables.js";
-import { checkSupported, rejectMisspeltGuards, warnAboutUnknownConfigs } from "./unsupported.js";
-import { parseValue } from "./values.js";
+import { brokerDefinitions } from "./catalogue.ts";
+import type { ConfigFiles } from "./config-files.ts";
+import { environmentProperties } from "./environment.ts";
+import { FileNodeConfig, PropertyValues } from "./file-config.ts";
+import { type ProtocolMap, parseHostPort, parseListeners, protocolMap } from "./listeners.ts";
+import { memoryBudget, type ProcessLimits } from "./memory/budget.ts";
+import { checkNode } from "./node-checks.ts";
+import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.ts";
+import { type ConfigProblem, Problems } from "./problems.ts";
+import { badEscapeReason, type Property } from "./properties.ts";
+import { resolveProviders } from "./providers.ts";
+import { deriveSecurityProperties, isImageVariable, type ScramUser } from "./security/image-variables.ts";
+import { checkSupported, rejectMisspeltGuards, warnAboutUnknownConfigs } from "./unsupported.ts";
+import { parseValue } from "./values.ts";
 
-export type { ConfigProblem } from "./problems.js";
+export type { ConfigProblem } from "./problems.ts";
 
 export interface ConfigSources {
   /** Properties from the file, as returned by `parseProperties`. */

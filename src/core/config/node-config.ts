@@ -1,5 +1,5 @@
-import type { BrokerNames, ConfigNames } from "./catalogue.js";
-import type { MemoryBudget } from "./memory/budget.js";
+import type { BrokerNames, ConfigNames } from "./catalogue.ts";
+import type { MemoryBudget } from "./memory/budget.ts";
 
 /** SecurityProtocol ids: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL. */
 export type SecurityProtocol = 0 | 1 | 2 | 3;

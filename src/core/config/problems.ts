@@ -1,6 +1,6 @@
-import { brokerDefinitions } from "./catalogue.js";
-import type { Property } from "./properties.js";
-import { baseConfigName } from "./synonyms.js";
+import { brokerDefinitions } from "./catalogue.ts";
+import type { Property } from "./properties.ts";
+import { baseConfigName } from "./synonyms.ts";
 
 /** An error or a warning about one property. */
 export interface ConfigProblem {

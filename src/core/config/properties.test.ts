@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { decodeProperties } from "./file-text.js";
-import { formatProperties, parseProperties } from "./properties.js";
+import { SeededRandom } from "../base/random.ts";
+import { decodeProperties } from "./file-text.ts";
+import { formatProperties, parseProperties } from "./properties.ts";
 
 function read(text: string): Record<string, string> {
   return Object.fromEntries([...parseProperties(text)].map(([name, { value }]) => [name, value]));

@@ -1,6 +1,6 @@
-import type { ConfigFiles } from "./config-files.js";
-import type { SettingProblem } from "./problems.js";
-import { parseProperties } from "./properties.js";
+import type { ConfigFiles } from "./config-files.ts";
+import type { SettingProblem } from "./problems.ts";
+import { parseProperties } from "./properties.ts";
 
 const PROVIDERS = "config.providers";
 const PACKAGE = "org.apache.kafka.common.config.provider.";

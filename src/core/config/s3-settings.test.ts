@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodeConfigOf } from "./node-config-from.js";
-import type { CredentialSource } from "./s3-settings.js";
-import { s3Settings } from "./tiered-storage.js";
+import { nodeConfigOf } from "./node-config-from.ts";
+import type { CredentialSource } from "./s3-settings.ts";
+import { s3Settings } from "./tiered-storage.ts";
 
 const PACKAGE = "software.amazon.awssdk.auth.credentials";
 const KEYS = { "access.key.id": "key", "secret.access.key": "secret" };

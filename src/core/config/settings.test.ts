@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DEFAULT_LOG_CONFIG } from "../storage/log-config.js";
-import { ListenerValues } from "./listener-values.js";
-import { nodeConfigOf } from "./node-config-from.js";
+import { DEFAULT_LOG_CONFIG } from "../storage/log-config.ts";
+import { ListenerValues } from "./listener-values.ts";
+import { nodeConfigOf } from "./node-config-from.ts";
 import {
   brokerSettings,
   groupSettings,
@@ -10,7 +10,7 @@ import {
   NO_OVERRIDES,
   topicSettings,
   usableTopicConfigs,
-} from "./settings.js";
+} from "./settings.ts";
 
 function node(properties: Record<string, string> = {}) {
   return nodeConfigOf({

@@ -1,4 +1,4 @@
-import { assert } from "../base/assert.js";
+import { assert } from "../base/assert.ts";
 import {
   brokerDefinitions,
   type ConfigNames,
@@ -6,12 +6,12 @@ import {
   groupDefinitions,
   type TopicNames,
   topicDefinitions,
-} from "./catalogue.js";
-import { defaultText } from "./defaults.js";
-import type { ConfigDefinition } from "./definition.js";
-import type { ConfigValues, NodeConfig } from "./node-config.js";
-import { brokerSynonyms, unitFactor } from "./synonyms.js";
-import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
+} from "./catalogue.ts";
+import { defaultText } from "./defaults.ts";
+import type { ConfigDefinition } from "./definition.ts";
+import type { ConfigValues, NodeConfig } from "./node-config.ts";
+import { brokerSynonyms, unitFactor } from "./synonyms.ts";
+import { type ConfigValue, DefinedValues, parseValue } from "./values.ts";
 
 /** Dynamic configs of one resource by name, from the metadata image. */
 export type Overrides = ReadonlyMap<string, string>;

@@ -1,5 +1,5 @@
-import type { NodeConfig } from "./node-config.js";
-import { type BrokerOverrides, EffectiveBroker } from "./settings.js";
+import type { NodeConfig } from "./node-config.ts";
+import { type BrokerOverrides, EffectiveBroker } from "./settings.ts";
 
 const NETWORK_THREADS = "num.network.threads";
 /**

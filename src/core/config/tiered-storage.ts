@@ -1,8 +1,8 @@
-import type { TopicNames } from "./catalogue.js";
-import type { ConfigValues, NodeConfig } from "./node-config.js";
-import type { Problems } from "./problems.js";
-import { bucketUrlOf, type Rule, S3_RULES, type S3Settings, SOURCE_NAMES, sourceNamed } from "./s3-settings.js";
-import { findSimilarName } from "./similar-name.js";
+import type { TopicNames } from "./catalogue.ts";
+import type { ConfigValues, NodeConfig } from "./node-config.ts";
+import type { Problems } from "./problems.ts";
+import { bucketUrlOf, type Rule, S3_RULES, type S3Settings, SOURCE_NAMES, sourceNamed } from "./s3-settings.ts";
+import { findSimilarName } from "./similar-name.ts";
 
 /** The topic that lists the remote segments. */
 export const REMOTE_METADATA_TOPIC = "__remote_log_metadata";

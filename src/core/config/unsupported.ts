@@ -1,9 +1,9 @@
-import { brokerDefinitions } from "./catalogue.js";
-import { checkListenerSettings } from "./listener-checks.js";
-import type { NodeConfig } from "./node-config.js";
-import type { Problems } from "./problems.js";
-import { findSimilarName } from "./similar-name.js";
-import { checkTieredStorage } from "./tiered-storage.js";
+import { brokerDefinitions } from "./catalogue.ts";
+import { checkListenerSettings } from "./listener-checks.ts";
+import type { NodeConfig } from "./node-config.ts";
+import type { Problems } from "./problems.ts";
+import { findSimilarName } from "./similar-name.ts";
+import { checkTieredStorage } from "./tiered-storage.ts";
 
 const REPLICA_SELECTORS = [
   "",

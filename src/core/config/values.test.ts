@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { brokerDefinitions, topicDefinitions } from "./catalogue.js";
-import { canonicalText, parseValue } from "./values.js";
+import { brokerDefinitions, topicDefinitions } from "./catalogue.ts";
+import { canonicalText, parseValue } from "./values.ts";
 
 function broker(name: string, text: string) {
   const parsed = parseValue(brokerDefinitions.get(name)!, text);

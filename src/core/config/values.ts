@@ -1,8 +1,8 @@
-import { assert } from "../base/assert.js";
-import { javaDouble } from "../base/java-double.js";
-import type { BrokerNames, ConfigNames, Definitions } from "./catalogue.js";
-import type { ConfigDefinition, ConfigType } from "./definition.js";
-import type { ConfigValues } from "./node-config.js";
+import { assert } from "../base/assert.ts";
+import { javaDouble } from "../base/java-double.ts";
+import type { BrokerNames, ConfigNames, Definitions } from "./catalogue.ts";
+import type { ConfigDefinition, ConfigType } from "./definition.ts";
+import type { ConfigValues } from "./node-config.ts";
 
 /**
  * Typed value of a config; null if the config has no value. Class names and passwords are strings.

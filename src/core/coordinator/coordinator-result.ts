@@ -1,6 +1,6 @@
-import type { CoordinatorRecordType } from "../protocol/coordinator-record.js";
-import { encodeRecordKey, encodeRecordValue } from "../protocol/coordinator-record.js";
-import type { Input, Schema } from "../protocol/schema.js";
+import type { CoordinatorRecordType } from "../protocol/coordinator-record.ts";
+import { encodeRecordKey, encodeRecordValue } from "../protocol/coordinator-record.ts";
+import type { Input, Schema } from "../protocol/schema.ts";
 
 /** A record to append to a coordinator's log. A null `value` is a tombstone. */
 export interface CoordinatorRecord {

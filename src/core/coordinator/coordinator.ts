@@ -1,5 +1,5 @@
-import type { MetadataImage } from "../metadata/image.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
 
 /**
  * A coordinator that a broker runs, such as the group coordinator. `onMetadata` is called for every

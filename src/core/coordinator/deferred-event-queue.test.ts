@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { DeferredEventQueue } from "./deferred-event-queue.js";
+import { DeferredEventQueue } from "./deferred-event-queue.ts";
 
 test("the queue completes operations in order, and keeps no reference to them", () => {
   const queue = new DeferredEventQueue();

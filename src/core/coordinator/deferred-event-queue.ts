@@ -1,4 +1,4 @@
-import type { Completion } from "./coordinator-result.js";
+import type { Completion } from "./coordinator-result.ts";
 
 interface DeferredEvent {
   /** Offset that the high watermark must reach for the operation to be committed. */

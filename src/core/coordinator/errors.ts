@@ -1,4 +1,4 @@
-import { ErrorCode } from "../protocol/errors.js";
+import { ErrorCode } from "../protocol/errors.ts";
 
 /**
  * Returns the error to send to the coordinator's client after an append failed with `error` (Kafka:

@@ -1,5 +1,5 @@
-import type { MetadataImage } from "../metadata/image.js";
-import type { Leadership } from "../protocol/header/request-header.js";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Leadership } from "../protocol/header/request-header.ts";
 
 /** Returns the current leaderships of a topic's partitions, each once. Omits partitions that do not exist. */
 export function leadershipsOf(image: MetadataImage, topic: string, partitions: Iterable<number>): Leadership[] {

@@ -1,13 +1,13 @@
-import { GROUP_COORDINATOR, SHARE_COORDINATOR, TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
+import { GROUP_COORDINATOR, SHARE_COORDINATOR, TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.ts";
 import {
   type CoordinatorRecordType,
   decodeRecordKey,
   decodeRecordValue,
   recordTypeOf,
-} from "../protocol/coordinator-record.js";
-import { GroupRecords } from "../protocol/group-records.js";
-import { ShareRecords } from "../protocol/share-records.js";
-import { TransactionRecords } from "../protocol/transaction-records.js";
+} from "../protocol/coordinator-record.ts";
+import { GroupRecords } from "../protocol/group-records.ts";
+import { ShareRecords } from "../protocol/share-records.ts";
+import { TransactionRecords } from "../protocol/transaction-records.ts";
 
 const TYPES: Readonly<Record<string, readonly CoordinatorRecordType[]>> = {
   [GROUP_COORDINATOR.topic]: Object.values(GroupRecords),

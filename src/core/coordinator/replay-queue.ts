@@ -1,4 +1,4 @@
-import type { Ports, TimerTask, TurnTask } from "../ports/index.js";
+import type { Ports, TimerTask, TurnTask } from "../ports/index.ts";
 
 /** Maximum time for replaying records in one turn of the event loop, in ms. */
 const TURN_MS = 8;

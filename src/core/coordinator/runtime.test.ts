@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readInt32, writeInt32 } from "../base/bytes.js";
-import { testUuid } from "../metadata/controller.test.support.js";
-import { MetadataDelta } from "../metadata/delta.js";
-import { emptyImage } from "../metadata/image.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
-import { buildBatch } from "../protocol/records/builder.js";
-import { buildEndTransactionMarker } from "../protocol/records/control.js";
-import { type CoordinatorRecord, type CoordinatorResult, EMPTY_RESULT, resultOf } from "./coordinator-result.js";
-import { CoordinatorRuntime } from "./runtime.js";
-import type { CoordinatorShard, ReplayedRecord, ShardContext } from "./shard.js";
-import { TestCoordinatorLogs } from "./testing/coordinator-logs.js";
+import { readInt32, writeInt32 } from "../base/bytes.ts";
+import { testUuid } from "../metadata/controller.test.support.ts";
+import { MetadataDelta } from "../metadata/delta.ts";
+import { emptyImage } from "../metadata/image.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
+import { buildBatch } from "../protocol/records/builder.ts";
+import { buildEndTransactionMarker } from "../protocol/records/control.ts";
+import { type CoordinatorRecord, type CoordinatorResult, EMPTY_RESULT, resultOf } from "./coordinator-result.ts";
+import { CoordinatorRuntime } from "./runtime.ts";
+import type { CoordinatorShard, ReplayedRecord, ShardContext } from "./shard.ts";
+import { TestCoordinatorLogs } from "./testing/coordinator-logs.ts";
 
 /** A shard whose state is a list of the numbers in its log. */
 class Ledger implements CoordinatorShard {

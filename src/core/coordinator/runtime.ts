@@ -1,15 +1,15 @@
-import type { MetadataDelta } from "../metadata/delta.js";
-import { emptyImage, type MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { CoordinatorObserver, CoordinatorPort } from "../replication/coordinator-port.js";
-import type { Log } from "../storage/log.js";
-import type { Coordinator } from "./coordinator.js";
-import type { Completion } from "./coordinator-result.js";
-import { ReplayQueue } from "./replay-queue.js";
-import type { CoordinatorShard, ShardOperation } from "./shard.js";
-import { type HostOptions, ShardHost, type TransactionalWriter, type TransactionEnd } from "./shard-host.js";
-import { SlicedWork } from "./sliced-work.js";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { emptyImage, type MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { CoordinatorObserver, CoordinatorPort } from "../replication/coordinator-port.ts";
+import type { Log } from "../storage/log.ts";
+import type { Coordinator } from "./coordinator.ts";
+import type { Completion } from "./coordinator-result.ts";
+import { ReplayQueue } from "./replay-queue.ts";
+import type { CoordinatorShard, ShardOperation } from "./shard.ts";
+import { type HostOptions, ShardHost, type TransactionalWriter, type TransactionEnd } from "./shard-host.ts";
+import { SlicedWork } from "./sliced-work.ts";
 
 /**
  * Runs a coordinator as a replicated state machine (Kafka: CoordinatorRuntime). It has a shard for

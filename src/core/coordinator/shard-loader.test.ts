@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildBatch } from "../protocol/records/builder.js";
-import { ascii } from "../storage/testing/batches.js";
-import { openLog } from "../storage/testing/opened.js";
-import { ReplayQueue } from "./replay-queue.js";
-import type { CoordinatorShard } from "./shard.js";
-import { ShardLoader } from "./shard-loader.js";
+import { buildBatch } from "../protocol/records/builder.ts";
+import { ascii } from "../storage/testing/batches.ts";
+import { openLog } from "../storage/testing/opened.ts";
+import { ReplayQueue } from "./replay-queue.ts";
+import type { CoordinatorShard } from "./shard.ts";
+import { ShardLoader } from "./shard-loader.ts";
 
 /** A queue whose other shards take all the time, until the test gives this one a turn. */
 class BusyQueue extends ReplayQueue {

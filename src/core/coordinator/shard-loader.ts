@@ -1,7 +1,7 @@
-import { workOn } from "../base/containment.js";
-import type { Ports, TimerTask, Work } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
+import { workOn } from "../base/containment.ts";
+import type { Ports, TimerTask, Work } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
 import {
   baseOffset,
   batchBytes,
@@ -10,14 +10,14 @@ import {
   lastOffset,
   producerEpoch,
   producerId,
-} from "../protocol/records/batch.js";
-import { ControlType, parseControlType } from "../protocol/records/control.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import type { Log } from "../storage/log.js";
-import { LogRead } from "../storage/log-read.js";
-import { nameRecord } from "./record-names.js";
-import type { ReplayQueue } from "./replay-queue.js";
-import type { CoordinatorShard, ReplayedRecord } from "./shard.js";
+} from "../protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../protocol/records/control.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import type { Log } from "../storage/log.ts";
+import { LogRead } from "../storage/log-read.ts";
+import { nameRecord } from "./record-names.ts";
+import type { ReplayQueue } from "./replay-queue.ts";
+import type { CoordinatorShard, ReplayedRecord } from "./shard.ts";
 
 /** Maximum size of one read, in bytes. This is enough for a few thousand records. */
 const SLICE_BYTES = 256 * 1024;

@@ -1,5 +1,5 @@
-import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.js";
-import type { CoordinatorResult } from "./coordinator-result.js";
+import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.ts";
+import type { CoordinatorResult } from "./coordinator-result.ts";
 
 /** The action of a timer. It returns records to append, like a request handler. */
 export type TimedOperation = () => CoordinatorResult;

@@ -1,9 +1,9 @@
-import type { MetadataDelta } from "../metadata/delta.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import type { RetentionLimits } from "../storage/deletion/retention-limits.js";
-import type { CoordinatorRecord, CoordinatorResult } from "./coordinator-result.js";
-import type { ShardTimers } from "./shard-timers.js";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import type { RetentionLimits } from "../storage/deletion/retention-limits.ts";
+import type { CoordinatorRecord, CoordinatorResult } from "./coordinator-result.ts";
+import type { ShardTimers } from "./shard-timers.ts";
 
 /**
  * A record that is being replayed. The same object is reused for all records, so copy anything you

@@ -1,5 +1,5 @@
-import type { Ports, TimerTask } from "../ports/index.js";
-import type { CoordinatorResult } from "./coordinator-result.js";
+import type { Ports, TimerTask } from "../ports/index.ts";
+import type { CoordinatorResult } from "./coordinator-result.ts";
 
 /** The shard that owns a long-running task. */
 export interface SliceOwner {

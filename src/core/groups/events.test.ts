@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GroupLab } from "./testing/group-lab.js";
+import { GroupLab } from "./testing/group-lab.ts";
 
 test("the event feed reports each state of a group with its cause", () => {
   const lab = new GroupLab();

@@ -1,7 +1,7 @@
-import type { BrokerNames, GroupNames } from "../config/catalogue.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { MetadataImage } from "../metadata/image.js";
-import { ImageConfigs } from "../metadata/image-configs.js";
+import type { BrokerNames, GroupNames } from "../config/catalogue.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import { ImageConfigs } from "../metadata/image-configs.ts";
 
 /** Configs that can be set for each consumer group. Times are in ms. */
 export interface ConsumerGroupConfig {

@@ -1,41 +1,41 @@
-import { EventFeed } from "../base/events.js";
-import { randomUuid } from "../base/uuid.js";
-import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.js";
-import { ADMIT_ALL, type StateAdmission } from "../config/memory/state-kinds.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { Coordinator } from "../coordinator/coordinator.js";
+import { EventFeed } from "../base/events.ts";
+import { randomUuid } from "../base/uuid.ts";
+import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.ts";
+import { ADMIT_ALL, type StateAdmission } from "../config/memory/state-kinds.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { Coordinator } from "../coordinator/coordinator.ts";
 import {
   type CoordinatorRecord,
   type CoordinatorResult,
   EMPTY_RESULT,
   resultOf,
-} from "../coordinator/coordinator-result.js";
-import { CoordinatorRuntime } from "../coordinator/runtime.js";
-import type { ShardOperation } from "../coordinator/shard.js";
-import type { TransactionalWriter, TransactionEnd } from "../coordinator/shard-host.js";
-import { GROUP_COORDINATOR, shardIndex } from "../metadata/coordinator-types.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import type { Random } from "../ports/random.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { CoordinatorPort } from "../replication/coordinator-port.js";
-import { describeGroup } from "./classic/description.js";
-import type { LeaveResult } from "./classic/leave.js";
-import { joinErrorResponse } from "./classic/rebalance.js";
-import { ConsumerGroups } from "./consumer/consumer-groups.js";
-import { type DescribedConsumerGroup, describeConsumerGroup } from "./consumer/description.js";
-import { heartbeatRejection } from "./consumer/request-checks.js";
-import type { Group } from "./group.js";
-import { GroupConfigs } from "./group-configs.js";
+} from "../coordinator/coordinator-result.ts";
+import { CoordinatorRuntime } from "../coordinator/runtime.ts";
+import type { ShardOperation } from "../coordinator/shard.ts";
+import type { TransactionalWriter, TransactionEnd } from "../coordinator/shard-host.ts";
+import { GROUP_COORDINATOR, shardIndex } from "../metadata/coordinator-types.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import type { Random } from "../ports/random.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { CoordinatorPort } from "../replication/coordinator-port.ts";
+import { describeGroup } from "./classic/description.ts";
+import type { LeaveResult } from "./classic/leave.ts";
+import { joinErrorResponse } from "./classic/rebalance.ts";
+import { ConsumerGroups } from "./consumer/consumer-groups.ts";
+import { type DescribedConsumerGroup, describeConsumerGroup } from "./consumer/description.ts";
+import { heartbeatRejection } from "./consumer/request-checks.ts";
+import type { Group } from "./group.ts";
+import { GroupConfigs } from "./group-configs.ts";
 import {
   type DescribedGroup,
   errorDescription,
   type ListedGroup,
   matches,
   toListedGroup,
-} from "./group-description.js";
-import type { GroupType } from "./group-manager.js";
+} from "./group-description.ts";
+import type { GroupType } from "./group-manager.ts";
 import type {
   CommitRequest,
   CommitTopicResult,
@@ -53,14 +53,14 @@ import type {
   Reply,
   SyncRequest,
   SyncResponse,
-} from "./group-request.js";
-import { coordinatorSettings, type GroupSettings } from "./group-settings.js";
-import { GroupShard } from "./group-shard.js";
-import { GROUP_TYPES } from "./group-types.js";
-import { MemberTimeouts } from "./member-timeouts.js";
-import { modernMemberBytes } from "./modern/content-bytes.js";
-import { fetchOffsets } from "./offsets/fetch.js";
-import type { ByPartition, CommittedOffset } from "./offsets/table.js";
+} from "./group-request.ts";
+import { coordinatorSettings, type GroupSettings } from "./group-settings.ts";
+import { GroupShard } from "./group-shard.ts";
+import { GROUP_TYPES } from "./group-types.ts";
+import { MemberTimeouts } from "./member-timeouts.ts";
+import { modernMemberBytes } from "./modern/content-bytes.ts";
+import { fetchOffsets } from "./offsets/fetch.ts";
+import type { ByPartition, CommittedOffset } from "./offsets/table.ts";
 
 export interface OffsetDeleteTopic {
   readonly name: string;

@@ -1,4 +1,4 @@
-import type { Group } from "./group.js";
+import type { Group } from "./group.ts";
 
 export interface ListedGroup {
   readonly groupId: string;

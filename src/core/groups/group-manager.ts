@@ -1,13 +1,13 @@
-import type { EventFeed } from "../base/events.js";
-import type { CoordinatorResult } from "../coordinator/coordinator-result.js";
-import type { ShardContext } from "../coordinator/shard.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import type { ClassicProtocol } from "./classic/protocol.js";
-import type { Group } from "./group.js";
-import type { GroupConfigs } from "./group-configs.js";
-import type { GroupSettings } from "./group-settings.js";
-import type { MemberTimeouts } from "./member-timeouts.js";
-import type { Rejection } from "./modern/rejection.js";
+import type { EventFeed } from "../base/events.ts";
+import type { CoordinatorResult } from "../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../coordinator/shard.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import type { ClassicProtocol } from "./classic/protocol.ts";
+import type { Group } from "./group.ts";
+import type { GroupConfigs } from "./group-configs.ts";
+import type { GroupSettings } from "./group-settings.ts";
+import type { MemberTimeouts } from "./member-timeouts.ts";
+import type { Rejection } from "./modern/rejection.ts";
 
 /** Manages the groups of one type in one shard. Methods that take a group receive only groups of that type. */
 export interface GroupManager<G extends Group = Group> {

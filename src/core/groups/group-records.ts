@@ -1,11 +1,11 @@
-import { assert } from "../base/assert.js";
-import { EMPTY_BYTES } from "../base/bytes.js";
-import { type CoordinatorRecord, record, tombstone } from "../coordinator/coordinator-result.js";
-import type { GroupMetadataValue } from "../protocol/group-records/02-group-metadata.js";
-import { GroupRecords } from "../protocol/group-records.js";
-import { ClassicGroup } from "./classic/group.js";
-import { ClassicMember } from "./classic/member.js";
-import type { CommittedOffset } from "./offsets/table.js";
+import { assert } from "../base/assert.ts";
+import { EMPTY_BYTES } from "../base/bytes.ts";
+import { type CoordinatorRecord, record, tombstone } from "../coordinator/coordinator-result.ts";
+import type { GroupMetadataValue } from "../protocol/group-records/02-group-metadata.ts";
+import { GroupRecords } from "../protocol/group-records.ts";
+import { ClassicGroup } from "./classic/group.ts";
+import { ClassicMember } from "./classic/member.ts";
+import type { CommittedOffset } from "./offsets/table.ts";
 
 const GROUP_METADATA_VERSION = 3;
 /** The first version of an offset record that has the topic's id. */

@@ -1,13 +1,13 @@
-import type { Uuid } from "../base/uuid.js";
-import type { JoinGroupRequest, JoinGroupResponse } from "../protocol/messages/11-join-group.js";
-import type { HeartbeatRequest } from "../protocol/messages/12-heartbeat.js";
-import type { LeaveGroupRequest, LeaveGroupResponse } from "../protocol/messages/13-leave-group.js";
-import type { SyncGroupRequest, SyncGroupResponse } from "../protocol/messages/14-sync-group.js";
+import type { Uuid } from "../base/uuid.ts";
+import type { JoinGroupRequest, JoinGroupResponse } from "../protocol/messages/11-join-group.ts";
+import type { HeartbeatRequest } from "../protocol/messages/12-heartbeat.ts";
+import type { LeaveGroupRequest, LeaveGroupResponse } from "../protocol/messages/13-leave-group.ts";
+import type { SyncGroupRequest, SyncGroupResponse } from "../protocol/messages/14-sync-group.ts";
 import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
-} from "../protocol/messages/68-consumer-group-heartbeat.js";
-import type { Input } from "../protocol/schema.js";
+} from "../protocol/messages/68-consumer-group-heartbeat.ts";
+import type { Input } from "../protocol/schema.ts";
 
 /** The client that sent a request. */
 export interface GroupClient {

@@ -1,4 +1,4 @@
-import type { NodeConfig } from "../config/node-config.js";
+import type { NodeConfig } from "../config/node-config.ts";
 
 /** The broker's configs for groups. Times are in ms. */
 export interface GroupSettings {

@@ -1,28 +1,28 @@
-import { assert } from "../base/assert.js";
-import type { EventFeed } from "../base/events.js";
-import { type Uuid, ZERO_UUID } from "../base/uuid.js";
-import { ENTRY_BYTES, type StateAdmission, type Tally, textSize } from "../config/memory/state-kinds.js";
+import { assert } from "../base/assert.ts";
+import type { EventFeed } from "../base/events.ts";
+import { type Uuid, ZERO_UUID } from "../base/uuid.ts";
+import { ENTRY_BYTES, type StateAdmission, type Tally, textSize } from "../config/memory/state-kinds.ts";
 import {
   type CoordinatorRecord,
   type CoordinatorResult,
   EMPTY_RESULT,
   resultOf,
-} from "../coordinator/coordinator-result.js";
-import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { changedNotes } from "../metadata/undo-notes.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { KeptOffset } from "../protocol/group-records/kept-offset.js";
-import { GroupRecords } from "../protocol/group-records.js";
-import { ClassicGroups } from "./classic/classic-groups.js";
-import type { LeaveResult } from "./classic/leave.js";
-import { memberBytes } from "./classic/member.js";
-import { joinErrorResponse } from "./classic/rebalance.js";
-import type { Group } from "./group.js";
-import type { GroupConfigs } from "./group-configs.js";
-import type { GroupHost, GroupManager, GroupType } from "./group-manager.js";
-import { offsetTombstone } from "./group-records.js";
+} from "../coordinator/coordinator-result.ts";
+import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { changedNotes } from "../metadata/undo-notes.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { KeptOffset } from "../protocol/group-records/kept-offset.ts";
+import { GroupRecords } from "../protocol/group-records.ts";
+import { ClassicGroups } from "./classic/classic-groups.ts";
+import type { LeaveResult } from "./classic/leave.ts";
+import { memberBytes } from "./classic/member.ts";
+import { joinErrorResponse } from "./classic/rebalance.ts";
+import type { Group } from "./group.ts";
+import type { GroupConfigs } from "./group-configs.ts";
+import type { GroupHost, GroupManager, GroupType } from "./group-manager.ts";
+import { offsetTombstone } from "./group-records.ts";
 import type {
   CommitRequest,
   CommitTopicResult,
@@ -35,15 +35,15 @@ import type {
   Reply,
   SyncRequest,
   SyncResponse,
-} from "./group-request.js";
-import type { GroupSettings } from "./group-settings.js";
-import type { MemberTimeouts } from "./member-timeouts.js";
-import { Rejection } from "./modern/rejection.js";
-import { addedBytes, commitOffsets, deleteAllOffsets } from "./offsets/commit.js";
-import { expireOffsets } from "./offsets/expiry.js";
-import { GroupOffsets } from "./offsets/group-offsets.js";
-import { KeptOffsets } from "./offsets/kept-offsets.js";
-import { replacingTopics } from "./offsets/replacing-topics.js";
+} from "./group-request.ts";
+import type { GroupSettings } from "./group-settings.ts";
+import type { MemberTimeouts } from "./member-timeouts.ts";
+import { Rejection } from "./modern/rejection.ts";
+import { addedBytes, commitOffsets, deleteAllOffsets } from "./offsets/commit.ts";
+import { expireOffsets } from "./offsets/expiry.ts";
+import { GroupOffsets } from "./offsets/group-offsets.ts";
+import { KeptOffsets } from "./offsets/kept-offsets.ts";
+import { replacingTopics } from "./offsets/replacing-topics.ts";
 
 /** First version of OffsetCommit with a separate error code for an unknown group. */
 const GROUP_NOT_FOUND_VERSION = 9;

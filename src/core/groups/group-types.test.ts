@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { record, resultOf, tombstone } from "../coordinator/coordinator-result.js";
-import { decodeRecordKey } from "../protocol/coordinator-record.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { GroupRecords } from "../protocol/group-records.js";
-import type { Group } from "./group.js";
-import type { GroupHost, GroupManager } from "./group-manager.js";
-import { GROUP_TYPES } from "./group-types.js";
-import { ModernGroup } from "./modern/group.js";
-import { GroupLab } from "./testing/group-lab.js";
+import { record, resultOf, tombstone } from "../coordinator/coordinator-result.ts";
+import { decodeRecordKey } from "../protocol/coordinator-record.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { GroupRecords } from "../protocol/group-records.ts";
+import type { Group } from "./group.ts";
+import type { GroupHost, GroupManager } from "./group-manager.ts";
+import { GROUP_TYPES } from "./group-types.ts";
+import { ModernGroup } from "./modern/group.ts";
+import { GroupLab } from "./testing/group-lab.ts";
 
 const TOY_RECORD = { ...GroupRecords.ShareGroupMetadata, type: 1000 };
 

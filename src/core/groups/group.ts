@@ -1,6 +1,6 @@
-import type { CoordinatorRecord } from "../coordinator/coordinator-result.js";
-import type { CommitRequest, FetchRequest } from "./group-request.js";
-import type { CommittedOffset } from "./offsets/table.js";
+import type { CoordinatorRecord } from "../coordinator/coordinator-result.ts";
+import type { CommitRequest, FetchRequest } from "./group-request.ts";
+import type { CommittedOffset } from "./offsets/table.ts";
 
 /**
  * A group of any type (Kafka: Group). The coordinator's shard stores groups of all types in one

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { assignmentOf, GroupLab, type LabMember, type PendingResponse } from "./testing/group-lab.js";
+import { SeededRandom } from "../base/random.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { assignmentOf, GroupLab, type LabMember, type PendingResponse } from "./testing/group-lab.ts";
 
 /** The response to a member's SyncGroup. */
 interface SyncResult {

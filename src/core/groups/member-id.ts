@@ -1,5 +1,5 @@
-import { randomUuid, uuidToBytes } from "../base/uuid.js";
-import type { Random } from "../ports/random.js";
+import { randomUuid, uuidToBytes } from "../base/uuid.ts";
+import type { Random } from "../ports/random.ts";
 
 /** Maximum number of characters that an id takes from a name, so that the id fits into a string of the protocol. */
 const MAX_NAME_CHARACTERS = 8000;

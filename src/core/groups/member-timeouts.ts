@@ -1,4 +1,4 @@
-import type { Ports } from "../ports/index.js";
+import type { Ports } from "../ports/index.ts";
 
 /** Reports the members that a broker removes from groups of any type, because they have not responded in time. */
 export class MemberTimeouts {

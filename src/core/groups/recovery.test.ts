@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { assignmentOf, errorOf, GroupLab, type LabMember } from "./testing/group-lab.js";
+import { SeededRandom } from "../base/random.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { assignmentOf, errorOf, GroupLab, type LabMember } from "./testing/group-lab.ts";
 
 /** Returns two members in the first generation of a group. Member "a" is the leader. */
 function createPair(lab: GroupLab, sessionMs = 10_000): [LabMember, LabMember] {

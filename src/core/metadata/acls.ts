@@ -1,4 +1,4 @@
-import type { AccessControlEntryRecord } from "./records.js";
+import type { AccessControlEntryRecord } from "./records.ts";
 
 // The ids below come from Apache Kafka's protocol. "Any" and "match" occur only in filters.
 

@@ -1,5 +1,5 @@
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { DEFAULT_METADATA_VERSION, FINALIZED_AT_FORMAT, METADATA_VERSION } from "./feature-levels.js";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { DEFAULT_METADATA_VERSION, FINALIZED_AT_FORMAT, METADATA_VERSION } from "./feature-levels.ts";
 
 /**
  * Returns a cluster's first records: `metadata.version`, followed by the initial features for that

@@ -1,5 +1,5 @@
-import type { ClientQuotaImage, MetadataImage } from "./image.js";
-import type { ClientQuotaRecord } from "./records.js";
+import type { ClientQuotaImage, MetadataImage } from "./image.ts";
+import type { ClientQuotaRecord } from "./records.ts";
 
 /** The quotas that a cluster can set for clients. The names are Kafka's. */
 export type QuotaName =

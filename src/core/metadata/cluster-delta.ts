@@ -1,8 +1,8 @@
-import { assert } from "../base/assert.js";
-import type { PersistentMap } from "../base/persistent-map.js";
-import type { BrokerRegistration, ClusterImage, ControllerRegistration } from "./image.js";
-import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.js";
-import { brokerFromRecord, controllerFromRecord, mergeBrokerChange } from "./registration.js";
+import { assert } from "../base/assert.ts";
+import type { PersistentMap } from "../base/persistent-map.ts";
+import type { BrokerRegistration, ClusterImage, ControllerRegistration } from "./image.ts";
+import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.ts";
+import { brokerFromRecord, controllerFromRecord, mergeBrokerChange } from "./registration.ts";
 
 /**
  * Registrations of brokers and controllers that changed since the previous image (Kafka:

@@ -1,5 +1,5 @@
-export { Controller } from "./controller/controller.js";
+export { Controller } from "./controller/controller.ts";
 export type {
   ControllerLog,
   ControllerOptions,
-} from "./controller/options.js";
+} from "./controller/options.ts";

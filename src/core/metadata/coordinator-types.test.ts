@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { brokerConfigOf } from "../config/testing/broker-config.js";
-import { COORDINATOR_TYPES, internalTopicSpec, isInternalTopic } from "./coordinator-types.js";
+import { brokerConfigOf } from "../config/testing/broker-config.ts";
+import { COORDINATOR_TYPES, internalTopicSpec, isInternalTopic } from "./coordinator-types.ts";
 
 test("group ids and transactional ids are mapped to partitions with Java's string hash", () => {
   // Java's String.hashCode values for these keys are 0, 97, −2147483648, 98629247, 158455506 and

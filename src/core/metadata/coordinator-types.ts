@@ -1,6 +1,6 @@
-import type { NodeConfig } from "../config/node-config.js";
-import { REMOTE_METADATA_TOPIC, remoteMetadataSpec } from "../config/tiered-storage.js";
-import type { MetadataImage } from "./image.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import { REMOTE_METADATA_TOPIC, remoteMetadataSpec } from "../config/tiered-storage.ts";
+import type { MetadataImage } from "./image.ts";
 
 /** Name, size and configs of an internal topic, for CreateTopics. */
 export interface InternalTopicSpec {

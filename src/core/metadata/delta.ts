@@ -1,13 +1,13 @@
-import { assert } from "../base/assert.js";
-import type { Uuid } from "../base/uuid.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { NewerReleaseError } from "../protocol/protocol-error.js";
-import { changedQuotas, clientQuotaKey } from "./client-quotas.js";
-import { ClusterDelta } from "./cluster-delta.js";
-import { KRAFT_VERSION, unknownLevel } from "./feature-levels.js";
-import { type ConfigsImage, configKey, type FeaturesImage, type MetadataImage } from "./image.js";
-import type { ClientQuotaRecord } from "./records.js";
-import { TopicsDelta } from "./topics-delta.js";
+import { assert } from "../base/assert.ts";
+import type { Uuid } from "../base/uuid.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { NewerReleaseError } from "../protocol/protocol-error.ts";
+import { changedQuotas, clientQuotaKey } from "./client-quotas.ts";
+import { ClusterDelta } from "./cluster-delta.ts";
+import { KRAFT_VERSION, unknownLevel } from "./feature-levels.ts";
+import { type ConfigsImage, configKey, type FeaturesImage, type MetadataImage } from "./image.ts";
+import type { ClientQuotaRecord } from "./records.ts";
+import { TopicsDelta } from "./topics-delta.ts";
 
 /**
  * Collects the changes that a series of records makes to an image (Kafka: MetadataDelta). The cost

@@ -8,7 +8,7 @@ import {
   rankedEpoch,
   supersedes,
   uncleanLeader,
-} from "./election-verdict.js";
+} from "./election-verdict.ts";
 
 type Replica = Omit<ReplicaFacts, "brokerId">;
 

@@ -1,7 +1,7 @@
 // Who leads a partition whose eligible replicas are all absent or unverified (decision 75). A holder is a replica that
 // has had every committed record. Only one disk may be bad, so one of any two holders still has them all.
-import type { PartitionImage } from "./image.js";
-import { isEligible } from "./partition.js";
+import type { PartitionImage } from "./image.ts";
+import { isEligible } from "./partition.ts";
 
 /** What a replica has reported about its log. */
 export interface LogReport {

@@ -1,5 +1,5 @@
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import type { FeaturesImage, VersionRange } from "./image.js";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import type { FeaturesImage, VersionRange } from "./image.ts";
 
 /** Names of the Kafka features that this release uses. */
 export const METADATA_VERSION = "metadata.version";

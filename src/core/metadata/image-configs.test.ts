@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PersistentMap } from "../base/persistent-map.js";
-import { brokerConfigOf } from "../config/testing/broker-config.js";
-import { ConfigResource, ConfigsImage, configKey, emptyImage } from "./image.js";
-import { ImageConfigs } from "./image-configs.js";
+import { PersistentMap } from "../base/persistent-map.ts";
+import { brokerConfigOf } from "../config/testing/broker-config.ts";
+import { ConfigResource, ConfigsImage, configKey, emptyImage } from "./image.ts";
+import { ImageConfigs } from "./image-configs.ts";
 
 test("a coordinator's topic is compacted by default even if it was created as an ordinary topic", () => {
   const configs = new ImageConfigs(brokerConfigOf());

@@ -1,5 +1,5 @@
-import { FORCE_CONFIGS } from "../config/emergency/forced-configs.js";
-import type { NodeConfig } from "../config/node-config.js";
+import { FORCE_CONFIGS } from "../config/emergency/forced-configs.ts";
+import type { NodeConfig } from "../config/node-config.ts";
 import {
   type BrokerOverrides,
   brokerSettings,
@@ -7,12 +7,12 @@ import {
   NO_OVERRIDES,
   type TopicSettings,
   topicSettings,
-} from "../config/settings.js";
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import { internalTopicSpec } from "./coordinator-types.js";
-import { ConfigResource, configKey, type MetadataImage } from "./image.js";
-import { KEEPS_EVERYTHING } from "./remote-index-guards.js";
-import { hasClusterHold, RETENTION_HOLD } from "./retention-hold.js";
+} from "../config/settings.ts";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import { internalTopicSpec } from "./coordinator-types.ts";
+import { ConfigResource, configKey, type MetadataImage } from "./image.ts";
+import { KEEPS_EVERYTHING } from "./remote-index-guards.ts";
+import { hasClusterHold, RETENTION_HOLD } from "./retention-hold.ts";
 
 /** Cluster-wide setting: whether acknowledgements wait for the write or for fsync. */
 export const ACK_AFTER = "holdfast.ack.after";

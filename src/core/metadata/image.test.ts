@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { deepEqual } from "../base/deep-equal.js";
-import { SeededRandom } from "../base/random.js";
-import { registration, TestCluster, testUuid } from "./controller.test.support.js";
-import { MetadataDelta } from "./delta.js";
-import { ConfigResource, configKey, emptyImage, type MetadataImage } from "./image.js";
-import { imageFromSnapshot, snapshotRecords } from "./snapshot.js";
-import { deltaToSnapshot } from "./snapshot-delta.js";
+import { deepEqual } from "../base/deep-equal.ts";
+import { SeededRandom } from "../base/random.ts";
+import { registration, TestCluster, testUuid } from "./controller.test.support.ts";
+import { MetadataDelta } from "./delta.ts";
+import { ConfigResource, configKey, emptyImage, type MetadataImage } from "./image.ts";
+import { imageFromSnapshot, snapshotRecords } from "./snapshot.ts";
+import { deltaToSnapshot } from "./snapshot-delta.ts";
 
 const BROKERS = [1, 2, 3, 4, 5];
 const TOPICS = ["a", "b.c", "d_e", "f", "g"];

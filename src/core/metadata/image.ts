@@ -1,12 +1,12 @@
-import { PersistentMap } from "../base/persistent-map.js";
-import type { Uuid } from "../base/uuid.js";
-import type { ForcedConfig } from "../config/emergency/forced-configs.js";
+import { PersistentMap } from "../base/persistent-map.ts";
+import type { Uuid } from "../base/uuid.ts";
+import type { ForcedConfig } from "../config/emergency/forced-configs.ts";
 import type {
   AccessControlEntryRecord,
   ClientQuotaRecord,
   DelegationTokenRecord,
   UserScramCredentialRecord,
-} from "./records.js";
+} from "./records.ts";
 
 /**
  * The cluster's metadata at one offset of the metadata log (Kafka: MetadataImage). An image is

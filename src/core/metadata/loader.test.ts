@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { testUuid } from "./controller.test.support.js";
-import { MetadataLoader } from "./loader.js";
-import { snapshotRecords } from "./snapshot.js";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { testUuid } from "./controller.test.support.ts";
+import { MetadataLoader } from "./loader.ts";
+import { snapshotRecords } from "./snapshot.ts";
 
 const begin: MetadataRecord = { kind: "BeginTransactionRecord", version: 0, value: { name: "test" } };
 const end: MetadataRecord = { kind: "EndTransactionRecord", version: 0, value: {} };

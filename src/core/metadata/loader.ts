@@ -1,10 +1,10 @@
-import { assert } from "../base/assert.js";
-import type { ForcedConfig } from "../config/emergency/forced-configs.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { MetadataDelta } from "./delta.js";
-import { emptyImage, type MetadataImage } from "./image.js";
-import { imageFromSnapshot } from "./snapshot.js";
-import { deltaToSnapshot } from "./snapshot-delta.js";
+import { assert } from "../base/assert.ts";
+import type { ForcedConfig } from "../config/emergency/forced-configs.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { MetadataDelta } from "./delta.ts";
+import { emptyImage, type MetadataImage } from "./image.ts";
+import { imageFromSnapshot } from "./snapshot.ts";
+import { deltaToSnapshot } from "./snapshot-delta.ts";
 
 /** A committed batch of the metadata log. Raft delivers each batch once, in log order. */
 export interface CommittedBatch {

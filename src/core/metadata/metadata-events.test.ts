@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type BrokerEvent, EventFeed } from "../base/events.js";
-import { TestCluster, testUuid } from "./controller.test.support.js";
-import { MetadataLoader } from "./loader.js";
-import { MetadataEvents } from "./metadata-events.js";
+import { type BrokerEvent, EventFeed } from "../base/events.ts";
+import { TestCluster, testUuid } from "./controller.test.support.ts";
+import { MetadataLoader } from "./loader.ts";
+import { MetadataEvents } from "./metadata-events.ts";
 
 function createWatchedCluster(): { c: TestCluster; seen: string[] } {
   const events = new EventFeed();

@@ -1,13 +1,13 @@
-import { isBackupReport } from "../base/backup-time.js";
-import type { EventFeed } from "../base/events.js";
-import type { Uuid } from "../base/uuid.js";
-import { aclText } from "./acls.js";
-import type { MetadataDelta } from "./delta.js";
-import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey } from "./image.js";
-import type { MetadataPublisher } from "./loader.js";
-import { isUncleanElection } from "./partition.js";
-import { inferCauses } from "./partition-causes.js";
-import { NOTE_RESOURCE } from "./undo-notes.js";
+import { isBackupReport } from "../base/backup-time.ts";
+import type { EventFeed } from "../base/events.ts";
+import type { Uuid } from "../base/uuid.ts";
+import { aclText } from "./acls.ts";
+import type { MetadataDelta } from "./delta.ts";
+import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey } from "./image.ts";
+import type { MetadataPublisher } from "./loader.ts";
+import { isUncleanElection } from "./partition.ts";
+import { inferCauses } from "./partition-causes.ts";
+import { NOTE_RESOURCE } from "./undo-notes.ts";
 
 /** Identifies one run of a node by the ids in its registration. */
 export interface NodeIncarnation {

@@ -1,6 +1,6 @@
-import type { MetadataDelta } from "./delta.js";
-import { type MetadataImage, NO_LEADER, type PartitionImage } from "./image.js";
-import { directoryOf, isUncleanElection } from "./partition.js";
+import type { MetadataDelta } from "./delta.ts";
+import { type MetadataImage, NO_LEADER, type PartitionImage } from "./image.ts";
+import { directoryOf, isUncleanElection } from "./partition.ts";
 
 /** The reasons why a partition's leader, ISR and ELR changed, as short phrases. */
 export interface PartitionCauses {

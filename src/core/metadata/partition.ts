@@ -1,6 +1,6 @@
-import { DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED, type Uuid } from "../base/uuid.js";
-import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "./image.js";
-import type { PartitionChangeRecord, PartitionRecord } from "./records.js";
+import { DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED, type Uuid } from "../base/uuid.ts";
+import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "./image.ts";
+import type { PartitionChangeRecord, PartitionRecord } from "./records.ts";
 
 /**
  * Value of `PartitionChangeRecord.leader` that leaves the leader and the leader epoch unchanged.

@@ -1,6 +1,6 @@
 // A protected topic rejects every request that would delete it or shorten what it keeps (decision 71).
 
-import { ErrorCode } from "../protocol/errors.js";
+import { ErrorCode } from "../protocol/errors.ts";
 
 export const PROTECTED = "holdfast.protected";
 export const HOW_TO_LIFT = `To lift the protection, set the topic's ${PROTECTED}=false.`;

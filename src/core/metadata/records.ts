@@ -1,4 +1,4 @@
-import type { MetadataRecord } from "../protocol/metadata-records.js";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
 
 /** Value type of the metadata records of kind `K`. */
 export type RecordValue<K extends MetadataRecord["kind"]> = Extract<MetadataRecord, { kind: K }>["value"];

@@ -1,7 +1,7 @@
-import type { Uuid } from "../base/uuid.js";
-import { DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from "../base/uuid.js";
-import type { BrokerRegistration, ControllerRegistration, Endpoint, VersionRange } from "./image.js";
-import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.js";
+import type { Uuid } from "../base/uuid.ts";
+import { DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from "../base/uuid.ts";
+import type { BrokerRegistration, ControllerRegistration, Endpoint, VersionRange } from "./image.ts";
+import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.ts";
 
 /** Values of `BrokerRegistrationChangeRecord.fenced`. */
 export const FENCE = 1;

@@ -1,8 +1,8 @@
 // `__remote_log_metadata` is the only index of the remote segments. Apache Kafka treats it like any other
 // topic, so one request there can make all remote records unreadable.
 
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import { ErrorCode } from "../protocol/errors.js";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 
 interface Refusal {
   readonly code: ErrorCode;

@@ -1,7 +1,7 @@
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { ELR_VERSION } from "./feature-levels.js";
-import { type MetadataImage, NO_LEADER } from "./image.js";
-import { snapshotRecords } from "./snapshot.js";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { ELR_VERSION } from "./feature-levels.ts";
+import { type MetadataImage, NO_LEADER } from "./image.ts";
+import { snapshotRecords } from "./snapshot.ts";
 
 /**
  * Remembers a cluster's highest leader epochs and producer id when the cluster is restored to an

@@ -1,5 +1,5 @@
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { ConfigResource, type MetadataImage } from "./image.js";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { ConfigResource, type MetadataImage } from "./image.ts";
 
 export const RETENTION_HOLD = "holdfast.retention.hold";
 

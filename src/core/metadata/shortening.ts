@@ -1,9 +1,9 @@
 // Compares what a topic keeps under two sets of configs. The controller rejects such changes to a protected topic, and
 // commands and the console show what they would delete.
 
-import { brokerDefinitions, topicDefinitions } from "../config/catalogue.js";
-import type { ConfigDefinition } from "../config/definition.js";
-import { parseValue } from "../config/values.js";
+import { brokerDefinitions, topicDefinitions } from "../config/catalogue.ts";
+import type { ConfigDefinition } from "../config/definition.ts";
+import { parseValue } from "../config/values.ts";
 
 /** The effective configs that decide which records a topic keeps. A negative limit means none. */
 export interface Retention {

@@ -1,8 +1,8 @@
-import { deepEqual } from "../base/deep-equal.js";
-import { MetadataDelta } from "./delta.js";
-import { METADATA_VERSION } from "./feature-levels.js";
-import { ConfigResource, configKey, type MetadataImage, parseConfigKey } from "./image.js";
-import { brokerRecord, controllerRecord, partitionRecord } from "./snapshot.js";
+import { deepEqual } from "../base/deep-equal.ts";
+import { MetadataDelta } from "./delta.ts";
+import { METADATA_VERSION } from "./feature-levels.ts";
+import { ConfigResource, configKey, type MetadataImage, parseConfigKey } from "./image.ts";
+import { brokerRecord, controllerRecord, partitionRecord } from "./snapshot.ts";
 
 /**
  * Returns the delta from the image `before` to a snapshot's image `loaded`. This is needed when a

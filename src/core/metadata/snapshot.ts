@@ -1,11 +1,11 @@
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { MetadataDelta } from "./delta.js";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { MetadataDelta } from "./delta.ts";
 import {
   METADATA_VERSION,
   partitionRecordVersion,
   registerBrokerRecordVersion,
   supportsControllerRegistration,
-} from "./feature-levels.js";
+} from "./feature-levels.ts";
 import {
   type BrokerRegistration,
   type ControllerRegistration,
@@ -15,7 +15,7 @@ import {
   type PartitionImage,
   parseConfigKey,
   type VersionRange,
-} from "./image.js";
+} from "./image.ts";
 
 /**
  * Yields the records of a snapshot. Replaying them onto an empty image produces `image` again

@@ -1,4 +1,4 @@
-import { ConfigResource, type MetadataImage } from "./image.js";
+import { ConfigResource, type MetadataImage } from "./image.ts";
 
 const MAX_NAMED_TOPICS = 10;
 

@@ -1,9 +1,9 @@
-import { assert } from "../base/assert.js";
-import type { PersistentMap } from "../base/persistent-map.js";
-import type { Uuid } from "../base/uuid.js";
-import type { PartitionImage, TopicImage, TopicsImage } from "./image.js";
-import { mergePartitionChange, partitionFromRecord, withoutElr } from "./partition.js";
-import type { PartitionChangeRecord, PartitionRecord } from "./records.js";
+import { assert } from "../base/assert.ts";
+import type { PersistentMap } from "../base/persistent-map.ts";
+import type { Uuid } from "../base/uuid.ts";
+import type { PartitionImage, TopicImage, TopicsImage } from "./image.ts";
+import { mergePartitionChange, partitionFromRecord, withoutElr } from "./partition.ts";
+import type { PartitionChangeRecord, PartitionRecord } from "./records.ts";
 
 /** Changes to one topic. */
 export interface TopicDelta {

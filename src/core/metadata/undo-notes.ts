@@ -1,10 +1,10 @@
 // What the controller notes for `holdfast undo`. A note is JSON in the ConfigRecords of a resource of the type
 // UNKNOWN. Apache Kafka and earlier releases store such configs without using them, and no client can describe them.
 
-import type { Uuid } from "../base/uuid.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import type { MetadataDelta } from "./delta.js";
-import { configKey, type MetadataImage } from "./image.js";
+import type { Uuid } from "../base/uuid.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import type { MetadataDelta } from "./delta.ts";
+import { configKey, type MetadataImage } from "./image.ts";
 
 export const UNDO_WINDOW = "holdfast.undo.window.ms";
 export const NOTE_RESOURCE = 0;

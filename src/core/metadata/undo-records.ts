@@ -1,15 +1,15 @@
 // The controller's part of `holdfast undo`. It notes what a request destroys, so that all brokers keep the same data,
 // including those that were down, and none erases it on its own word.
 
-import type { Uuid } from "../base/uuid.js";
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import type { HandlerScope } from "./controller/handler.js";
-import type { ControllerState, TopicState } from "./controller/state.js";
-import { isInternalTopic } from "./coordinator-types.js";
-import { ConfigResource, configKey } from "./image.js";
-import type { ConfigRecord } from "./records.js";
-import { RETENTION_HOLD } from "./retention-hold.js";
+import type { Uuid } from "../base/uuid.ts";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import type { HandlerScope } from "./controller/handler.ts";
+import type { ControllerState, TopicState } from "./controller/state.ts";
+import { isInternalTopic } from "./coordinator-types.ts";
+import { ConfigResource, configKey } from "./image.ts";
+import type { ConfigRecord } from "./records.ts";
+import { RETENTION_HOLD } from "./retention-hold.ts";
 import {
   type Deed,
   defaultsSubject,
@@ -20,7 +20,7 @@ import {
   readNote,
   readNotes,
   UNDO_WINDOW,
-} from "./undo-notes.js";
+} from "./undo-notes.ts";
 
 const MAX_EXPIRED_PER_BATCH = 1000;
 /** Number of purges of deleted topics that stay noted, because an old disk may return at any time. */

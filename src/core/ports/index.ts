@@ -1,18 +1,18 @@
-import type { Clock, Loop, Timers } from "./clock.js";
-import type { Compression } from "./compression.js";
-import type { Digest } from "./digest.js";
-import type { Disk } from "./disk.js";
-import type { FailureSink } from "./failures.js";
-import type { Logger } from "./logger.js";
-import type { Membership } from "./membership.js";
-import type { Network } from "./network.js";
-import type { OAuth } from "./oauth.js";
-import type { Observer, SmallSizes } from "./observer.js";
-import type { Patterns } from "./patterns.js";
-import type { Random } from "./random.js";
-import type { TieredStorage } from "./remote-store.js";
-import type { Secrets } from "./secrets.js";
-import type { Worker } from "./worker.js";
+import type { Clock, Loop, Timers } from "./clock.ts";
+import type { Compression } from "./compression.ts";
+import type { Digest } from "./digest.ts";
+import type { Disk } from "./disk.ts";
+import type { FailureSink } from "./failures.ts";
+import type { Logger } from "./logger.ts";
+import type { Membership } from "./membership.ts";
+import type { Network } from "./network.ts";
+import type { OAuth } from "./oauth.ts";
+import type { Observer, SmallSizes } from "./observer.ts";
+import type { Patterns } from "./patterns.ts";
+import type { Random } from "./random.ts";
+import type { TieredStorage } from "./remote-store.ts";
+import type { Secrets } from "./secrets.ts";
+import type { Worker } from "./worker.ts";
 
 /**
  * The interfaces to everything outside the core, such as clocks, disks and networks. `runtime/` and
@@ -51,7 +51,7 @@ export interface Ports {
   readonly smallSizes?: SmallSizes;
 }
 
-export type { AuditSink } from "./audit.js";
+export type { AuditSink } from "./audit.ts";
 export {
   type Clock,
   LONG_STALL_MS,
@@ -61,9 +61,9 @@ export {
   type Timers,
   type TimerTask,
   type TurnTask,
-} from "./clock.js";
-export { type CodecId, type Compression, CompressionError } from "./compression.js";
-export type { Digest } from "./digest.js";
+} from "./clock.ts";
+export { type CodecId, type Compression, CompressionError } from "./compression.ts";
+export type { Digest } from "./digest.ts";
 export {
   type DirectoryEntry,
   type Disk,
@@ -73,10 +73,10 @@ export {
   type DiskLock,
   type DiskReadCompletion,
   type DiskSpace,
-} from "./disk.js";
-export type { FailureSink, Work } from "./failures.js";
-export type { LogFields, Logger } from "./logger.js";
-export { type Membership, type NodeAddress, UNKNOWN_NODE, type WrongPeer } from "./membership.js";
+} from "./disk.ts";
+export type { FailureSink, Work } from "./failures.ts";
+export type { LogFields, Logger } from "./logger.ts";
+export { type Membership, type NodeAddress, UNKNOWN_NODE, type WrongPeer } from "./membership.ts";
 export {
   type Connection,
   type ConnectionHandler,
@@ -85,11 +85,11 @@ export {
   type Network,
   NetworkError,
   type NetworkListener,
-} from "./network.js";
-export type * from "./oauth.js";
-export type { Observer, SmallSizes } from "./observer.js";
-export type { Pattern, Patterns } from "./patterns.js";
-export type { Random } from "./random.js";
-export type { HashName, KeyDerivation, Secrets } from "./secrets.js";
-export type { TlsReplacement, TlsStores } from "./tls-stores.js";
-export type { Worker, WorkerCompletion, WorkerJob, WorkerResult, WorkerRun } from "./worker.js";
+} from "./network.ts";
+export type * from "./oauth.ts";
+export type { Observer, SmallSizes } from "./observer.ts";
+export type { Pattern, Patterns } from "./patterns.ts";
+export type { Random } from "./random.ts";
+export type { HashName, KeyDerivation, Secrets } from "./secrets.ts";
+export type { TlsReplacement, TlsStores } from "./tls-stores.ts";
+export type { Worker, WorkerCompletion, WorkerJob, WorkerResult, WorkerRun } from "./worker.ts";

@@ -1,4 +1,4 @@
-import type { Work } from "./failures.js";
+import type { Work } from "./failures.ts";
 
 /** A `Log`. Observers may read its state, but must not change it. */
 export interface ObservedLog {

@@ -1,144 +1,144 @@
-import { ProduceRequest, ProduceResponse } from "./messages/00-produce.js";
-import { FetchRequest, FetchResponse } from "./messages/01-fetch.js";
-import { ListOffsetsRequest, ListOffsetsResponse } from "./messages/02-list-offsets.js";
-import { MetadataRequest, MetadataResponse } from "./messages/03-metadata.js";
-import { OffsetCommitRequest, OffsetCommitResponse } from "./messages/08-offset-commit.js";
-import { OffsetFetchRequest, OffsetFetchResponse } from "./messages/09-offset-fetch.js";
-import { FindCoordinatorRequest, FindCoordinatorResponse } from "./messages/10-find-coordinator.js";
-import { JoinGroupRequest, JoinGroupResponse } from "./messages/11-join-group.js";
-import { HeartbeatRequest, HeartbeatResponse } from "./messages/12-heartbeat.js";
-import { LeaveGroupRequest, LeaveGroupResponse } from "./messages/13-leave-group.js";
-import { SyncGroupRequest, SyncGroupResponse } from "./messages/14-sync-group.js";
-import { DescribeGroupsRequest, DescribeGroupsResponse } from "./messages/15-describe-groups.js";
-import { ListGroupsRequest, ListGroupsResponse } from "./messages/16-list-groups.js";
-import { SaslHandshakeRequest, SaslHandshakeResponse } from "./messages/17-sasl-handshake.js";
-import { ApiVersionsRequest, ApiVersionsResponse } from "./messages/18-api-versions.js";
-import { CreateTopicsRequest, CreateTopicsResponse } from "./messages/19-create-topics.js";
-import { DeleteTopicsRequest, DeleteTopicsResponse } from "./messages/20-delete-topics.js";
-import { DeleteRecordsRequest, DeleteRecordsResponse } from "./messages/21-delete-records.js";
-import { InitProducerIdRequest, InitProducerIdResponse } from "./messages/22-init-producer-id.js";
-import { OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse } from "./messages/23-offset-for-leader-epoch.js";
-import { AddPartitionsToTxnRequest, AddPartitionsToTxnResponse } from "./messages/24-add-partitions-to-txn.js";
-import { AddOffsetsToTxnRequest, AddOffsetsToTxnResponse } from "./messages/25-add-offsets-to-txn.js";
-import { EndTxnRequest, EndTxnResponse } from "./messages/26-end-txn.js";
-import { WriteTxnMarkersRequest, WriteTxnMarkersResponse } from "./messages/27-write-txn-markers.js";
-import { TxnOffsetCommitRequest, TxnOffsetCommitResponse } from "./messages/28-txn-offset-commit.js";
-import { DescribeAclsRequest, DescribeAclsResponse } from "./messages/29-describe-acls.js";
-import { CreateAclsRequest, CreateAclsResponse } from "./messages/30-create-acls.js";
-import { DeleteAclsRequest, DeleteAclsResponse } from "./messages/31-delete-acls.js";
-import { DescribeConfigsRequest, DescribeConfigsResponse } from "./messages/32-describe-configs.js";
-import { AlterConfigsRequest, AlterConfigsResponse } from "./messages/33-alter-configs.js";
-import { AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse } from "./messages/34-alter-replica-log-dirs.js";
-import { DescribeLogDirsRequest, DescribeLogDirsResponse } from "./messages/35-describe-log-dirs.js";
-import { SaslAuthenticateRequest, SaslAuthenticateResponse } from "./messages/36-sasl-authenticate.js";
-import { CreatePartitionsRequest, CreatePartitionsResponse } from "./messages/37-create-partitions.js";
-import { CreateDelegationTokenRequest, CreateDelegationTokenResponse } from "./messages/38-create-delegation-token.js";
-import { RenewDelegationTokenRequest, RenewDelegationTokenResponse } from "./messages/39-renew-delegation-token.js";
-import { ExpireDelegationTokenRequest, ExpireDelegationTokenResponse } from "./messages/40-expire-delegation-token.js";
+import { ProduceRequest, ProduceResponse } from "./messages/00-produce.ts";
+import { FetchRequest, FetchResponse } from "./messages/01-fetch.ts";
+import { ListOffsetsRequest, ListOffsetsResponse } from "./messages/02-list-offsets.ts";
+import { MetadataRequest, MetadataResponse } from "./messages/03-metadata.ts";
+import { OffsetCommitRequest, OffsetCommitResponse } from "./messages/08-offset-commit.ts";
+import { OffsetFetchRequest, OffsetFetchResponse } from "./messages/09-offset-fetch.ts";
+import { FindCoordinatorRequest, FindCoordinatorResponse } from "./messages/10-find-coordinator.ts";
+import { JoinGroupRequest, JoinGroupResponse } from "./messages/11-join-group.ts";
+import { HeartbeatRequest, HeartbeatResponse } from "./messages/12-heartbeat.ts";
+import { LeaveGroupRequest, LeaveGroupResponse } from "./messages/13-leave-group.ts";
+import { SyncGroupRequest, SyncGroupResponse } from "./messages/14-sync-group.ts";
+import { DescribeGroupsRequest, DescribeGroupsResponse } from "./messages/15-describe-groups.ts";
+import { ListGroupsRequest, ListGroupsResponse } from "./messages/16-list-groups.ts";
+import { SaslHandshakeRequest, SaslHandshakeResponse } from "./messages/17-sasl-handshake.ts";
+import { ApiVersionsRequest, ApiVersionsResponse } from "./messages/18-api-versions.ts";
+import { CreateTopicsRequest, CreateTopicsResponse } from "./messages/19-create-topics.ts";
+import { DeleteTopicsRequest, DeleteTopicsResponse } from "./messages/20-delete-topics.ts";
+import { DeleteRecordsRequest, DeleteRecordsResponse } from "./messages/21-delete-records.ts";
+import { InitProducerIdRequest, InitProducerIdResponse } from "./messages/22-init-producer-id.ts";
+import { OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse } from "./messages/23-offset-for-leader-epoch.ts";
+import { AddPartitionsToTxnRequest, AddPartitionsToTxnResponse } from "./messages/24-add-partitions-to-txn.ts";
+import { AddOffsetsToTxnRequest, AddOffsetsToTxnResponse } from "./messages/25-add-offsets-to-txn.ts";
+import { EndTxnRequest, EndTxnResponse } from "./messages/26-end-txn.ts";
+import { WriteTxnMarkersRequest, WriteTxnMarkersResponse } from "./messages/27-write-txn-markers.ts";
+import { TxnOffsetCommitRequest, TxnOffsetCommitResponse } from "./messages/28-txn-offset-commit.ts";
+import { DescribeAclsRequest, DescribeAclsResponse } from "./messages/29-describe-acls.ts";
+import { CreateAclsRequest, CreateAclsResponse } from "./messages/30-create-acls.ts";
+import { DeleteAclsRequest, DeleteAclsResponse } from "./messages/31-delete-acls.ts";
+import { DescribeConfigsRequest, DescribeConfigsResponse } from "./messages/32-describe-configs.ts";
+import { AlterConfigsRequest, AlterConfigsResponse } from "./messages/33-alter-configs.ts";
+import { AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse } from "./messages/34-alter-replica-log-dirs.ts";
+import { DescribeLogDirsRequest, DescribeLogDirsResponse } from "./messages/35-describe-log-dirs.ts";
+import { SaslAuthenticateRequest, SaslAuthenticateResponse } from "./messages/36-sasl-authenticate.ts";
+import { CreatePartitionsRequest, CreatePartitionsResponse } from "./messages/37-create-partitions.ts";
+import { CreateDelegationTokenRequest, CreateDelegationTokenResponse } from "./messages/38-create-delegation-token.ts";
+import { RenewDelegationTokenRequest, RenewDelegationTokenResponse } from "./messages/39-renew-delegation-token.ts";
+import { ExpireDelegationTokenRequest, ExpireDelegationTokenResponse } from "./messages/40-expire-delegation-token.ts";
 import {
   DescribeDelegationTokenRequest,
   DescribeDelegationTokenResponse,
-} from "./messages/41-describe-delegation-token.js";
-import { DeleteGroupsRequest, DeleteGroupsResponse } from "./messages/42-delete-groups.js";
-import { ElectLeadersRequest, ElectLeadersResponse } from "./messages/43-elect-leaders.js";
+} from "./messages/41-describe-delegation-token.ts";
+import { DeleteGroupsRequest, DeleteGroupsResponse } from "./messages/42-delete-groups.ts";
+import { ElectLeadersRequest, ElectLeadersResponse } from "./messages/43-elect-leaders.ts";
 import {
   IncrementalAlterConfigsRequest,
   IncrementalAlterConfigsResponse,
-} from "./messages/44-incremental-alter-configs.js";
+} from "./messages/44-incremental-alter-configs.ts";
 import {
   AlterPartitionReassignmentsRequest,
   AlterPartitionReassignmentsResponse,
-} from "./messages/45-alter-partition-reassignments.js";
+} from "./messages/45-alter-partition-reassignments.ts";
 import {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
-} from "./messages/46-list-partition-reassignments.js";
-import { OffsetDeleteRequest, OffsetDeleteResponse } from "./messages/47-offset-delete.js";
-import { DescribeClientQuotasRequest, DescribeClientQuotasResponse } from "./messages/48-describe-client-quotas.js";
-import { AlterClientQuotasRequest, AlterClientQuotasResponse } from "./messages/49-alter-client-quotas.js";
+} from "./messages/46-list-partition-reassignments.ts";
+import { OffsetDeleteRequest, OffsetDeleteResponse } from "./messages/47-offset-delete.ts";
+import { DescribeClientQuotasRequest, DescribeClientQuotasResponse } from "./messages/48-describe-client-quotas.ts";
+import { AlterClientQuotasRequest, AlterClientQuotasResponse } from "./messages/49-alter-client-quotas.ts";
 import {
   DescribeUserScramCredentialsRequest,
   DescribeUserScramCredentialsResponse,
-} from "./messages/50-describe-user-scram-credentials.js";
+} from "./messages/50-describe-user-scram-credentials.ts";
 import {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsResponse,
-} from "./messages/51-alter-user-scram-credentials.js";
-import { VoteRequest, VoteResponse } from "./messages/52-vote.js";
-import { BeginQuorumEpochRequest, BeginQuorumEpochResponse } from "./messages/53-begin-quorum-epoch.js";
-import { EndQuorumEpochRequest, EndQuorumEpochResponse } from "./messages/54-end-quorum-epoch.js";
-import { DescribeQuorumRequest, DescribeQuorumResponse } from "./messages/55-describe-quorum.js";
-import { AlterPartitionRequest, AlterPartitionResponse } from "./messages/56-alter-partition.js";
-import { UpdateFeaturesRequest, UpdateFeaturesResponse } from "./messages/57-update-features.js";
-import { EnvelopeRequest, EnvelopeResponse } from "./messages/58-envelope.js";
-import { FetchSnapshotRequest, FetchSnapshotResponse } from "./messages/59-fetch-snapshot.js";
-import { DescribeClusterRequest, DescribeClusterResponse } from "./messages/60-describe-cluster.js";
-import { DescribeProducersRequest, DescribeProducersResponse } from "./messages/61-describe-producers.js";
-import { BrokerRegistrationRequest, BrokerRegistrationResponse } from "./messages/62-broker-registration.js";
-import { BrokerHeartbeatRequest, BrokerHeartbeatResponse } from "./messages/63-broker-heartbeat.js";
-import { UnregisterBrokerRequest, UnregisterBrokerResponse } from "./messages/64-unregister-broker.js";
-import { DescribeTransactionsRequest, DescribeTransactionsResponse } from "./messages/65-describe-transactions.js";
-import { ListTransactionsRequest, ListTransactionsResponse } from "./messages/66-list-transactions.js";
-import { AllocateProducerIdsRequest, AllocateProducerIdsResponse } from "./messages/67-allocate-producer-ids.js";
+} from "./messages/51-alter-user-scram-credentials.ts";
+import { VoteRequest, VoteResponse } from "./messages/52-vote.ts";
+import { BeginQuorumEpochRequest, BeginQuorumEpochResponse } from "./messages/53-begin-quorum-epoch.ts";
+import { EndQuorumEpochRequest, EndQuorumEpochResponse } from "./messages/54-end-quorum-epoch.ts";
+import { DescribeQuorumRequest, DescribeQuorumResponse } from "./messages/55-describe-quorum.ts";
+import { AlterPartitionRequest, AlterPartitionResponse } from "./messages/56-alter-partition.ts";
+import { UpdateFeaturesRequest, UpdateFeaturesResponse } from "./messages/57-update-features.ts";
+import { EnvelopeRequest, EnvelopeResponse } from "./messages/58-envelope.ts";
+import { FetchSnapshotRequest, FetchSnapshotResponse } from "./messages/59-fetch-snapshot.ts";
+import { DescribeClusterRequest, DescribeClusterResponse } from "./messages/60-describe-cluster.ts";
+import { DescribeProducersRequest, DescribeProducersResponse } from "./messages/61-describe-producers.ts";
+import { BrokerRegistrationRequest, BrokerRegistrationResponse } from "./messages/62-broker-registration.ts";
+import { BrokerHeartbeatRequest, BrokerHeartbeatResponse } from "./messages/63-broker-heartbeat.ts";
+import { UnregisterBrokerRequest, UnregisterBrokerResponse } from "./messages/64-unregister-broker.ts";
+import { DescribeTransactionsRequest, DescribeTransactionsResponse } from "./messages/65-describe-transactions.ts";
+import { ListTransactionsRequest, ListTransactionsResponse } from "./messages/66-list-transactions.ts";
+import { AllocateProducerIdsRequest, AllocateProducerIdsResponse } from "./messages/67-allocate-producer-ids.ts";
 import {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
-} from "./messages/68-consumer-group-heartbeat.js";
-import { ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse } from "./messages/69-consumer-group-describe.js";
+} from "./messages/68-consumer-group-heartbeat.ts";
+import { ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse } from "./messages/69-consumer-group-describe.ts";
 import {
   ControllerRegistrationRequest,
   ControllerRegistrationResponse,
-} from "./messages/70-controller-registration.js";
+} from "./messages/70-controller-registration.ts";
 import {
   GetTelemetrySubscriptionsRequest,
   GetTelemetrySubscriptionsResponse,
-} from "./messages/71-get-telemetry-subscriptions.js";
-import { PushTelemetryRequest, PushTelemetryResponse } from "./messages/72-push-telemetry.js";
-import { AssignReplicasToDirsRequest, AssignReplicasToDirsResponse } from "./messages/73-assign-replicas-to-dirs.js";
-import { ListConfigResourcesRequest, ListConfigResourcesResponse } from "./messages/74-list-config-resources.js";
+} from "./messages/71-get-telemetry-subscriptions.ts";
+import { PushTelemetryRequest, PushTelemetryResponse } from "./messages/72-push-telemetry.ts";
+import { AssignReplicasToDirsRequest, AssignReplicasToDirsResponse } from "./messages/73-assign-replicas-to-dirs.ts";
+import { ListConfigResourcesRequest, ListConfigResourcesResponse } from "./messages/74-list-config-resources.ts";
 import {
   DescribeTopicPartitionsRequest,
   DescribeTopicPartitionsResponse,
-} from "./messages/75-describe-topic-partitions.js";
-import { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from "./messages/76-share-group-heartbeat.js";
-import { ShareGroupDescribeRequest, ShareGroupDescribeResponse } from "./messages/77-share-group-describe.js";
-import { ShareFetchRequest, ShareFetchResponse } from "./messages/78-share-fetch.js";
-import { ShareAcknowledgeRequest, ShareAcknowledgeResponse } from "./messages/79-share-acknowledge.js";
-import { AddRaftVoterRequest, AddRaftVoterResponse } from "./messages/80-add-raft-voter.js";
-import { RemoveRaftVoterRequest, RemoveRaftVoterResponse } from "./messages/81-remove-raft-voter.js";
-import { UpdateRaftVoterRequest, UpdateRaftVoterResponse } from "./messages/82-update-raft-voter.js";
+} from "./messages/75-describe-topic-partitions.ts";
+import { ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse } from "./messages/76-share-group-heartbeat.ts";
+import { ShareGroupDescribeRequest, ShareGroupDescribeResponse } from "./messages/77-share-group-describe.ts";
+import { ShareFetchRequest, ShareFetchResponse } from "./messages/78-share-fetch.ts";
+import { ShareAcknowledgeRequest, ShareAcknowledgeResponse } from "./messages/79-share-acknowledge.ts";
+import { AddRaftVoterRequest, AddRaftVoterResponse } from "./messages/80-add-raft-voter.ts";
+import { RemoveRaftVoterRequest, RemoveRaftVoterResponse } from "./messages/81-remove-raft-voter.ts";
+import { UpdateRaftVoterRequest, UpdateRaftVoterResponse } from "./messages/82-update-raft-voter.ts";
 import {
   InitializeShareGroupStateRequest,
   InitializeShareGroupStateResponse,
-} from "./messages/83-initialize-share-group-state.js";
-import { ReadShareGroupStateRequest, ReadShareGroupStateResponse } from "./messages/84-read-share-group-state.js";
-import { WriteShareGroupStateRequest, WriteShareGroupStateResponse } from "./messages/85-write-share-group-state.js";
-import { DeleteShareGroupStateRequest, DeleteShareGroupStateResponse } from "./messages/86-delete-share-group-state.js";
+} from "./messages/83-initialize-share-group-state.ts";
+import { ReadShareGroupStateRequest, ReadShareGroupStateResponse } from "./messages/84-read-share-group-state.ts";
+import { WriteShareGroupStateRequest, WriteShareGroupStateResponse } from "./messages/85-write-share-group-state.ts";
+import { DeleteShareGroupStateRequest, DeleteShareGroupStateResponse } from "./messages/86-delete-share-group-state.ts";
 import {
   ReadShareGroupStateSummaryRequest,
   ReadShareGroupStateSummaryResponse,
-} from "./messages/87-read-share-group-state-summary.js";
-import { StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse } from "./messages/88-streams-group-heartbeat.js";
-import { StreamsGroupDescribeRequest, StreamsGroupDescribeResponse } from "./messages/89-streams-group-describe.js";
+} from "./messages/87-read-share-group-state-summary.ts";
+import { StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse } from "./messages/88-streams-group-heartbeat.ts";
+import { StreamsGroupDescribeRequest, StreamsGroupDescribeResponse } from "./messages/89-streams-group-describe.ts";
 import {
   DescribeShareGroupOffsetsRequest,
   DescribeShareGroupOffsetsResponse,
-} from "./messages/90-describe-share-group-offsets.js";
+} from "./messages/90-describe-share-group-offsets.ts";
 import {
   AlterShareGroupOffsetsRequest,
   AlterShareGroupOffsetsResponse,
-} from "./messages/91-alter-share-group-offsets.js";
+} from "./messages/91-alter-share-group-offsets.ts";
 import {
   DeleteShareGroupOffsetsRequest,
   DeleteShareGroupOffsetsResponse,
-} from "./messages/92-delete-share-group-offsets.js";
+} from "./messages/92-delete-share-group-offsets.ts";
 import {
   StreamsGroupTopologyDescriptionUpdateRequest,
   StreamsGroupTopologyDescriptionUpdateResponse,
-} from "./messages/93-streams-group-topology-description-update.js";
-import { UnregisterControllerRequest, UnregisterControllerResponse } from "./messages/94-unregister-controller.js";
-import { ProtocolError } from "./protocol-error.js";
-import { type Input, type Schema, type Value, versionRange } from "./schema.js";
+} from "./messages/93-streams-group-topology-description-update.ts";
+import { UnregisterControllerRequest, UnregisterControllerResponse } from "./messages/94-unregister-controller.ts";
+import { ProtocolError } from "./protocol-error.ts";
+import { type Input, type Schema, type Value, versionRange } from "./schema.ts";
 
 export type ListenerKind = "broker" | "controller";
 

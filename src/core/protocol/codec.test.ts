@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { before, test } from "node:test";
-import { AssertionError } from "../base/assert.js";
-import { concatBytes } from "../base/bytes.js";
-import { SeededRandom } from "../base/random.js";
-import { Apis } from "./apis.js";
-import { decode, decodeExact, encode, encodeChunks, encodeElements, ProtocolError } from "./codec.js";
-import { compileDecode } from "./compile-decode.js";
-import { compileEncode } from "./compile-encode.js";
-import { interpretDecode, interpretEncode } from "./interpreter.js";
-import { FetchResponse } from "./messages/01-fetch.js";
+import { AssertionError } from "../base/assert.ts";
+import { concatBytes } from "../base/bytes.ts";
+import { SeededRandom } from "../base/random.ts";
+import { Apis } from "./apis.ts";
+import { decode, decodeExact, encode, encodeChunks, encodeElements, ProtocolError } from "./codec.ts";
+import { compileDecode } from "./compile-decode.ts";
+import { compileEncode } from "./compile-encode.ts";
+import { interpretDecode, interpretEncode } from "./interpreter.ts";
+import { FetchResponse } from "./messages/01-fetch.ts";
 import {
   array,
   elementSchema,
@@ -21,10 +21,10 @@ import {
   type Schema,
   string,
   uint16,
-} from "./schema.js";
-import { randomBytes, randomValue } from "./testing/random-value.js";
-import { ALL_SCHEMAS, versionsOf } from "./testing/schemas.js";
-import { Writer } from "./wire.js";
+} from "./schema.ts";
+import { randomBytes, randomValue } from "./testing/random-value.ts";
+import { ALL_SCHEMAS, versionsOf } from "./testing/schemas.ts";
+import { Writer } from "./wire.ts";
 
 const VALUES = 6;
 
@@ -168,8 +168,8 @@ test("an element count too large for the message is rejected without allocating 
 test("a process interprets its first messages, and then compiles each codec once", () => {
   const script = `
     import assert from "node:assert/strict";
-    const { Apis } = await import(${JSON.stringify(new URL("./apis.js", import.meta.url).href)});
-    const { decode, encode } = await import(${JSON.stringify(new URL("./codec.js", import.meta.url).href)});
+    const { Apis } = await import(${JSON.stringify(new URL("./apis.ts", import.meta.url).href)});
+    const { decode, encode } = await import(${JSON.stringify(new URL("./codec.ts", import.meta.url).href)});
     let count = 0;
     globalThis.Function = new Proxy(Function, { construct: (target, words) => (count++, new target(...words)) });
     const { request } = Apis.Heartbeat;

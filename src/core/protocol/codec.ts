@@ -1,11 +1,11 @@
-import { compileDecode } from "./compile-decode.js";
-import { compileEncode } from "./compile-encode.js";
-import { interpretDecode, interpretEncode } from "./interpreter.js";
-import { ProtocolError } from "./protocol-error.js";
-import type { Input, Schema, Value } from "./schema.js";
-import { EncodedElements, position, Writer } from "./wire.js";
+import { compileDecode } from "./compile-decode.ts";
+import { compileEncode } from "./compile-encode.ts";
+import { interpretDecode, interpretEncode } from "./interpreter.ts";
+import { ProtocolError } from "./protocol-error.ts";
+import type { Input, Schema, Value } from "./schema.ts";
+import { EncodedElements, position, Writer } from "./wire.ts";
 
-export { ProtocolError } from "./protocol-error.js";
+export { ProtocolError } from "./protocol-error.ts";
 
 /** Decodes a message from `b[at, end)`. Sets `position.at` to the end of the message. */
 export type Decoder = (b: Uint8Array, at: number, end: number) => unknown;

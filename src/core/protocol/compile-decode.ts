@@ -1,8 +1,8 @@
-import { EMPTY_BYTES, readInt64 } from "../base/bytes.js";
-import { compileFunction, Source } from "./compile-source.js";
-import { type FieldLayout, fixedBytes, getLayout, type StructLayout } from "./layout.js";
-import type { Field, Fields, Primitive, Schema } from "./schema.js";
-import { MAX_TEXT_BYTES } from "./text.js";
+import { EMPTY_BYTES, readInt64 } from "../base/bytes.ts";
+import { compileFunction, Source } from "./compile-source.ts";
+import { type FieldLayout, fixedBytes, getLayout, type StructLayout } from "./layout.ts";
+import type { Field, Fields, Primitive, Schema } from "./schema.ts";
+import { MAX_TEXT_BYTES } from "./text.ts";
 import {
   invalidLengthError,
   invalidTagError,
@@ -14,7 +14,7 @@ import {
   readUvarint,
   tooShortError,
   unexpectedNullError,
-} from "./wire.js";
+} from "./wire.ts";
 
 const HELPERS = {
   EMPTY_BYTES,

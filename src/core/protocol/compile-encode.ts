@@ -1,8 +1,8 @@
-import { assert } from "../base/assert.js";
-import { EMPTY_BYTES, writeUvarint } from "../base/bytes.js";
-import { compileFunction, Source } from "./compile-source.js";
-import { type FieldLayout, fixedBytes, getLayout, isDefault, type StructLayout } from "./layout.js";
-import type { Field, Primitive, Schema } from "./schema.js";
+import { assert } from "../base/assert.ts";
+import { EMPTY_BYTES, writeUvarint } from "../base/bytes.ts";
+import { compileFunction, Source } from "./compile-source.ts";
+import { type FieldLayout, fixedBytes, getLayout, isDefault, type StructLayout } from "./layout.ts";
+import type { Field, Primitive, Schema } from "./schema.ts";
 import {
   bytesSize,
   copyBytes,
@@ -24,7 +24,7 @@ import {
   writeRecords,
   writeText16,
   writeUuid,
-} from "./wire.js";
+} from "./wire.ts";
 
 const HELPERS = {
   EMPTY_BYTES,

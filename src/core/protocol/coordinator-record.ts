@@ -1,7 +1,7 @@
-import { readInt16, writeInt16 } from "../base/bytes.js";
-import { borrowWriter, decode, encodeInto, takeCopy } from "./codec.js";
-import { ProtocolError } from "./protocol-error.js";
-import type { Input, Schema, Value } from "./schema.js";
+import { readInt16, writeInt16 } from "../base/bytes.ts";
+import { borrowWriter, decode, encodeInto, takeCopy } from "./codec.ts";
+import { ProtocolError } from "./protocol-error.ts";
+import type { Input, Schema, Value } from "./schema.ts";
 
 /**
  * A type of record in a coordinator's log (Kafka: CoordinatorRecordSerde). The key is the int16

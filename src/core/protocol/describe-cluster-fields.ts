@@ -1,8 +1,8 @@
 // Holdfast's extensions of DescribeCluster, for `holdfast backup create`, `holdfast retention` and `holdfast status --clients`.
 // Apache Kafka ignores unknown tags.
 
-import { array, bool, bytes, float64, int16, int32, int64, string, struct, uuid } from "./schema.js";
-import { UNDO_REQUEST_FIELDS, UNDO_RESPONSE_FIELDS } from "./undo-fields.js";
+import { array, bool, bytes, float64, int16, int32, int64, string, struct, uuid } from "./schema.ts";
+import { UNDO_REQUEST_FIELDS, UNDO_RESPONSE_FIELDS } from "./undo-fields.ts";
 
 /** Selects the groups or transactional ids of one partition of their topic. */
 const IDLE_FILTER = {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "./apis.js";
-import { errorResponse } from "./error-response.js";
-import { ErrorCode } from "./errors.js";
-import { decodeResponse, encodeResponse } from "./frames.js";
-import { type Field, type Fields, hasVersion } from "./schema.js";
+import { Apis } from "./apis.ts";
+import { errorResponse } from "./error-response.ts";
+import { ErrorCode } from "./errors.ts";
+import { decodeResponse, encodeResponse } from "./frames.ts";
+import { type Field, type Fields, hasVersion } from "./schema.ts";
 
 const CODE = ErrorCode.UNKNOWN_SERVER_ERROR;
 

@@ -1,6 +1,6 @@
-import { type Api, Apis, type RequestOf } from "./apis.js";
-import { errorMessage } from "./errors.js";
-import { type Field, type Fields, hasVersion } from "./schema.js";
+import { type Api, Apis, type RequestOf } from "./apis.ts";
+import { errorMessage } from "./errors.ts";
+import { type Field, type Fields, hasVersion } from "./schema.ts";
 
 /**
  * Maps each response field to the request fields that can supply its value. The first of these

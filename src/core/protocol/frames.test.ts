@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { writeInt16, writeInt32 } from "../base/bytes.js";
-import { SeededRandom } from "../base/random.js";
-import { Apis, apiByKey } from "./apis.js";
-import { decode, encode, ProtocolError } from "./codec.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "./errors.js";
-import { decodeRequestHeader, decodeResponse, encodeRequest, encodeResponse, FrameReader } from "./frames.js";
+import { writeInt16, writeInt32 } from "../base/bytes.ts";
+import { SeededRandom } from "../base/random.ts";
+import { Apis, apiByKey } from "./apis.ts";
+import { decode, encode, ProtocolError } from "./codec.ts";
+import { ErrorCode, errorMessage, errorName, isRetriable } from "./errors.ts";
+import { decodeRequestHeader, decodeResponse, encodeRequest, encodeResponse, FrameReader } from "./frames.ts";
 
 function frameOf(chunks: readonly Uint8Array[]): Uint8Array {
   const reader = new FrameReader(1 << 20);

@@ -1,12 +1,12 @@
-import { concatBytes, readInt16, readInt32, writeInt32 } from "../base/bytes.js";
-import type { Api } from "./apis.js";
-import { requireApi } from "./apis.js";
-import { borrowChunkWriter, decode, encodeInto, takeChunks } from "./codec.js";
-import { RequestHeader, type Stamp } from "./header/request-header.js";
-import { ResponseHeader } from "./header/response-header.js";
-import { ProtocolError, UnexpectedTlsError } from "./protocol-error.js";
-import type { Input, Schema, Value } from "./schema.js";
-import { position } from "./wire.js";
+import { concatBytes, readInt16, readInt32, writeInt32 } from "../base/bytes.ts";
+import type { Api } from "./apis.ts";
+import { requireApi } from "./apis.ts";
+import { borrowChunkWriter, decode, encodeInto, takeChunks } from "./codec.ts";
+import { RequestHeader, type Stamp } from "./header/request-header.ts";
+import { ResponseHeader } from "./header/response-header.ts";
+import { ProtocolError, UnexpectedTlsError } from "./protocol-error.ts";
+import type { Input, Schema, Value } from "./schema.ts";
+import { position } from "./wire.ts";
 
 /**
  * Size of the int32 length that precedes each frame on a connection. A frame consists of a

@@ -2,8 +2,8 @@
  * The public module `holdfast/protocol`: every message of Apache Kafka 4.4.0, with codecs, frames
  * and error codes.
  */
-export { type Api, type ApiName, Apis, apiByKey, type ListenerKind, type RequestOf, type ResponseOf } from "./apis.js";
-export { decode, encode, encodeChunks, ProtocolError } from "./codec.js";
+export { type Api, type ApiName, Apis, apiByKey, type ListenerKind, type RequestOf, type ResponseOf } from "./apis.ts";
+export { decode, encode, encodeChunks, ProtocolError } from "./codec.ts";
 export {
   type CoordinatorRecordType,
   decodeRecordKey,
@@ -11,8 +11,8 @@ export {
   encodeRecordKey,
   encodeRecordValue,
   recordTypeOf,
-} from "./coordinator-record.js";
-export { ErrorCode, errorMessage, errorName, isRetriable } from "./errors.js";
+} from "./coordinator-record.ts";
+export { ErrorCode, errorMessage, errorName, isRetriable } from "./errors.ts";
 export {
   type DecodedRequestHeader,
   decodeRequestHeader,
@@ -20,9 +20,9 @@ export {
   encodeRequest,
   encodeResponse,
   FrameReader,
-} from "./frames.js";
-export { GroupRecords } from "./group-records.js";
-export { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from "./metadata-records.js";
-export { INT64_MAX, type Input, type Schema, type Value } from "./schema.js";
-export { ShareRecords } from "./share-records.js";
-export { TransactionRecords } from "./transaction-records.js";
+} from "./frames.ts";
+export { GroupRecords } from "./group-records.ts";
+export { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from "./metadata-records.ts";
+export { INT64_MAX, type Input, type Schema, type Value } from "./schema.ts";
+export { ShareRecords } from "./share-records.ts";
+export { TransactionRecords } from "./transaction-records.ts";

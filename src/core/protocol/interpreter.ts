@@ -7,10 +7,10 @@ import {
   writeInt16,
   writeInt32,
   writeUvarint,
-} from "../base/bytes.js";
-import { defaultValue, type FieldLayout, fixedBytes, getLayout, isDefault, type StructLayout } from "./layout.js";
-import type { Primitive, RecordsInput, Schema } from "./schema.js";
-import { MAX_TEXT_BYTES } from "./text.js";
+} from "../base/bytes.ts";
+import { defaultValue, type FieldLayout, fixedBytes, getLayout, isDefault, type StructLayout } from "./layout.ts";
+import type { Primitive, RecordsInput, Schema } from "./schema.ts";
+import { MAX_TEXT_BYTES } from "./text.ts";
 import {
   bytesSize,
   copyBytes,
@@ -39,7 +39,7 @@ import {
   writeRecords,
   writeText16,
   writeUuid,
-} from "./wire.js";
+} from "./wire.ts";
 
 /**
  * A codec that interprets the schema instead of compiling it. It handles a process's first messages, or all of them

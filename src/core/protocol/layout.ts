@@ -1,8 +1,8 @@
-import { assert } from "../base/assert.js";
-import { EMPTY_BYTES } from "../base/bytes.js";
-import { deepEqual } from "../base/deep-equal.js";
-import type { Field, Fields, Primitive, Schema } from "./schema.js";
-import { hasVersion } from "./schema.js";
+import { assert } from "../base/assert.ts";
+import { EMPTY_BYTES } from "../base/bytes.ts";
+import { deepEqual } from "../base/deep-equal.ts";
+import type { Field, Fields, Primitive, Schema } from "./schema.ts";
+import { hasVersion } from "./schema.ts";
 
 /** How a field is encoded in one version. */
 export interface FieldLayout {

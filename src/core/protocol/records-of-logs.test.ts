@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { decode, ProtocolError } from "./codec.js";
-import { ConsumerProtocolSubscription } from "./consumer-protocol/subscription.js";
+import { SeededRandom } from "../base/random.ts";
+import { decode, ProtocolError } from "./codec.ts";
+import { ConsumerProtocolSubscription } from "./consumer-protocol/subscription.ts";
 import {
   decodeRecordKey,
   decodeRecordValue,
@@ -10,18 +10,18 @@ import {
   encodeRecordKey,
   encodeRecordValue,
   recordTypeOf,
-} from "./coordinator-record.js";
-import { GroupRecords } from "./group-records.js";
+} from "./coordinator-record.ts";
+import { GroupRecords } from "./group-records.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,
   METADATA_RECORD_KINDS,
   type MetadataRecord,
   metadataRecordSchema,
-} from "./metadata-records.js";
-import { randomValue } from "./testing/random-value.js";
-import { versionsOf } from "./testing/schemas.js";
-import { TransactionRecords } from "./transaction-records.js";
+} from "./metadata-records.ts";
+import { randomValue } from "./testing/random-value.ts";
+import { versionsOf } from "./testing/schemas.ts";
+import { TransactionRecords } from "./transaction-records.ts";
 
 test("a metadata record uses Kafka's framing", () => {
   const record: MetadataRecord = {

@@ -1,4 +1,4 @@
-import type { EncodedElements } from "./wire.js";
+import type { EncodedElements } from "./wire.ts";
 
 /**
  * Describes messages as data. Like Kafka's JSON files, one schema describes all versions of a
@@ -128,7 +128,7 @@ export type Input<S extends Schema> = S extends Schema<infer F> ? InputOf<F> : n
 type ElementValue<E> = E extends Primitive ? PrimitiveValues[E] : E extends Fields ? ValueOf<E> : never;
 type ElementInput<E> = E extends Primitive ? PrimitiveInputs[E] : E extends Fields ? InputOf<E> : never;
 
-export { INT64_MAX } from "../base/bytes.js";
+export { INT64_MAX } from "../base/bytes.ts";
 
 const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 

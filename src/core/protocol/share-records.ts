@@ -1,6 +1,6 @@
-import { coordinatorRecord } from "./coordinator-record.js";
-import { ShareSnapshotKey, ShareSnapshotValue } from "./share-records/00-share-snapshot.js";
-import { ShareUpdateKey, ShareUpdateValue } from "./share-records/01-share-update.js";
+import { coordinatorRecord } from "./coordinator-record.ts";
+import { ShareSnapshotKey, ShareSnapshotValue } from "./share-records/00-share-snapshot.ts";
+import { ShareUpdateKey, ShareUpdateValue } from "./share-records/01-share-update.ts";
 
 /** The types of records in `__share_group_state`. */
 export const ShareRecords = {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { readText, textBytes, textSize } from "./text.js";
+import { SeededRandom } from "../base/random.ts";
+import { readText, textBytes, textSize } from "./text.ts";
 
 function randomString(random: SeededRandom): string {
   let text = "";
@@ -42,8 +42,8 @@ test("the string cache distinguishes consecutive strings of equal length", () =>
 
 test("messages can be encoded and decoded even if code generation is forbidden", () => {
   const script = `
-    const { Apis } = await import(${JSON.stringify(new URL("./apis.js", import.meta.url).href)});
-    const { decode, encode } = await import(${JSON.stringify(new URL("./codec.js", import.meta.url).href)});
+    const { Apis } = await import(${JSON.stringify(new URL("./apis.ts", import.meta.url).href)});
+    const { decode, encode } = await import(${JSON.stringify(new URL("./codec.ts", import.meta.url).href)});
     const bytes = encode(Apis.Heartbeat.request, 4, { groupId: "g", generationId: 3, memberId: "m" });
     process.stdout.write(decode(Apis.Heartbeat.request, 4, bytes).groupId);`;
   const flags = ["--disallow-code-generation-from-strings", "--input-type=module", "-e", script];

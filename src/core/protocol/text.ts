@@ -1,4 +1,4 @@
-import { ProtocolError } from "./protocol-error.js";
+import { ProtocolError } from "./protocol-error.ts";
 
 /** Maximum size of a string in Kafka's protocol, in bytes. */
 export const MAX_TEXT_BYTES = 0x7fff;

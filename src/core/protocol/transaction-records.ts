@@ -1,5 +1,5 @@
-import { coordinatorRecord } from "./coordinator-record.js";
-import { TransactionLogKey, TransactionLogValue } from "./transaction-records/00-transaction-log.js";
+import { coordinatorRecord } from "./coordinator-record.ts";
+import { TransactionLogKey, TransactionLogValue } from "./transaction-records/00-transaction-log.ts";
 
 /** The types of records in `__transaction_state`. */
 export const TransactionRecords = {

@@ -1,7 +1,7 @@
 // Holdfast's extensions of DescribeCluster for `holdfast undo`. A client sends `undo` to any broker, which does the
 // work with the fields that follow it. `server/handlers/private-operations.ts` has their rights.
 
-import { array, bool, bytes, encodableArray, int16, int32, int64, string, struct, uuid } from "./schema.js";
+import { array, bool, bytes, encodableArray, int16, int32, int64, string, struct, uuid } from "./schema.ts";
 
 const optional = (tag: number) => struct("2+", { nullable: "2+", default: null, tag });
 /** See `MissingRecords`. */

@@ -2,7 +2,7 @@
  * Holdfast's own field in the requests of a dynamic quorum: what the sender's metadata log says about the voters
  * (decision 37).
  */
-import { array, bool, int32, int64, string, uint16, uuid } from "./schema.js";
+import { array, bool, int32, int64, string, uint16, uuid } from "./schema.ts";
 
 export const VOTER_VIEW = {
   nodeId: int32("0+"),

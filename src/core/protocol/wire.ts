@@ -1,9 +1,9 @@
-import { assert } from "../base/assert.js";
-import { readInt32, writeInt32, writeInt64, writeUvarint } from "../base/bytes.js";
-import { isUuid, uuidFromBytes, uuidToBytes } from "../base/uuid.js";
-import { ProtocolError } from "./protocol-error.js";
-import type { RecordsInput } from "./schema.js";
-import { MAX_TEXT_BYTES, readText, shortenProse, textSize, writeText } from "./text.js";
+import { assert } from "../base/assert.ts";
+import { readInt32, writeInt32, writeInt64, writeUvarint } from "../base/bytes.ts";
+import { isUuid, uuidFromBytes, uuidToBytes } from "../base/uuid.ts";
+import { ProtocolError } from "./protocol-error.ts";
+import type { RecordsInput } from "./schema.ts";
+import { MAX_TEXT_BYTES, readText, shortenProse, textSize, writeText } from "./text.ts";
 
 /**
  * Helpers shared by the compiled codecs and the interpreter: the output buffer, and functions that

@@ -1,5 +1,5 @@
-import { awakeMs } from "../base/awake-time.js";
-import type { Ports } from "../ports/index.js";
+import { awakeMs } from "../base/awake-time.ts";
+import type { Ports } from "../ports/index.ts";
 
 /**
  * A monotonic clock that excludes stalls of the event loop. Liveness deadlines use it, so that a

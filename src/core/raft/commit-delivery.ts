@@ -1,8 +1,8 @@
-import { DiskError, type Ports } from "../ports/index.js";
-import { ProtocolError } from "../protocol/codec.js";
-import { errorName } from "../protocol/errors.js";
-import { decodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
-import { NewerReleaseError } from "../protocol/protocol-error.js";
+import { DiskError, type Ports } from "../ports/index.ts";
+import { ProtocolError } from "../protocol/codec.ts";
+import { errorName } from "../protocol/errors.ts";
+import { decodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.ts";
+import { NewerReleaseError } from "../protocol/protocol-error.ts";
 import {
   baseOffset,
   batchBytes,
@@ -10,12 +10,12 @@ import {
   lastOffset,
   maxTimestamp,
   partitionLeaderEpoch,
-} from "../protocol/records/batch.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import type { Log } from "../storage/log.js";
-import { LogRead } from "../storage/log-read.js";
-import { ControlRecordReader } from "./control-records.js";
-import type { RaftListener } from "./raft-listener.js";
+} from "../protocol/records/batch.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import type { Log } from "../storage/log.ts";
+import { LogRead } from "../storage/log-read.ts";
+import { ControlRecordReader } from "./control-records.ts";
+import type { RaftListener } from "./raft-listener.ts";
 
 export interface DeliveryOwner {
   /** Called when `deliver` can continue. */

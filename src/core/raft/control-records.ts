@@ -1,13 +1,13 @@
-import type { Ports } from "../ports/index.js";
-import { decode, encode, ProtocolError } from "../protocol/codec.js";
-import { KRaftVersionRecord } from "../protocol/raft/kraft-version.js";
-import { LeaderChangeMessage } from "../protocol/raft/leader-change.js";
-import { VotersRecord } from "../protocol/raft/voters.js";
-import { batchBytes, isControl } from "../protocol/records/batch.js";
-import type { RecordInput } from "../protocol/records/builder.js";
-import { ControlType, controlKey, parseControlType } from "../protocol/records/control.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import { VoterSet } from "./voters/voter-set.js";
+import type { Ports } from "../ports/index.ts";
+import { decode, encode, ProtocolError } from "../protocol/codec.ts";
+import { KRaftVersionRecord } from "../protocol/raft/kraft-version.ts";
+import { LeaderChangeMessage } from "../protocol/raft/leader-change.ts";
+import { VotersRecord } from "../protocol/raft/voters.ts";
+import { batchBytes, isControl } from "../protocol/records/batch.ts";
+import type { RecordInput } from "../protocol/records/builder.ts";
+import { ControlType, controlKey, parseControlType } from "../protocol/records/control.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import { VoterSet } from "./voters/voter-set.ts";
 
 /** Receives the voter sets and versions found in control records. */
 export interface ControlRecordSink {

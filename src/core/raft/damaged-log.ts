@@ -1,6 +1,6 @@
 // What a node reports about a metadata log that it has found damaged at its start.
-import type { Log } from "../storage/log.js";
-import { StorageError } from "../storage/storage-error.js";
+import type { Log } from "../storage/log.ts";
+import { StorageError } from "../storage/storage-error.ts";
 
 /** `snapshotOffset` is that of the newest intact snapshot, or 0. */
 export function describeLogDamage({ damage, logStartOffset }: Log, snapshotOffset: number): string {

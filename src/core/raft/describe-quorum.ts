@@ -1,16 +1,16 @@
-import { ZERO_UUID } from "../base/uuid.js";
-import type { Ports } from "../ports/index.js";
-import type { Apis } from "../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../protocol/errors.js";
-import { METADATA_TOPIC } from "../storage/files/file-names.js";
-import type { AwakeClock } from "./awake-clock.js";
-import type { DurableElection } from "./election/durable-election.js";
-import { onlyPartition } from "./election/election-requests.js";
-import type { Quorum } from "./quorum.js";
-import type { RaftLog } from "./raft-log.js";
-import type { RaftRequest } from "./raft-request.js";
-import type { Leader, ReplicaProgress } from "./states/leader.js";
-import type { Voter } from "./voters/voter-set.js";
+import { ZERO_UUID } from "../base/uuid.ts";
+import type { Ports } from "../ports/index.ts";
+import type { Apis } from "../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../protocol/errors.ts";
+import { METADATA_TOPIC } from "../storage/files/file-names.ts";
+import type { AwakeClock } from "./awake-clock.ts";
+import type { DurableElection } from "./election/durable-election.ts";
+import { onlyPartition } from "./election/election-requests.ts";
+import type { Quorum } from "./quorum.ts";
+import type { RaftLog } from "./raft-log.ts";
+import type { RaftRequest } from "./raft-request.ts";
+import type { Leader, ReplicaProgress } from "./states/leader.ts";
+import type { Voter } from "./voters/voter-set.ts";
 
 type DescribeRequest = RaftRequest<typeof Apis.DescribeQuorum>;
 

@@ -1,6 +1,6 @@
-import { Contact, currentAwakeMoment, elapsedMs } from "../client/contact.js";
-import type { Ports } from "../ports/index.js";
-import { STALE_CONTACT_MS } from "./liveness-times.js";
+import { Contact, currentAwakeMoment, elapsedMs } from "../client/contact.ts";
+import type { Ports } from "../ports/index.ts";
+import { STALE_CONTACT_MS } from "./liveness-times.ts";
 
 /**
  * Maximum number of nodes to track. This limits memory use, because requests can contain any node

@@ -1,8 +1,8 @@
-import { BATCH_HEADER_BYTES, baseOffset, crc, partitionLeaderEpoch } from "../protocol/records/batch.js";
-import type { Log } from "../storage/log.js";
-import { LogRead } from "../storage/log-read.js";
-import { StorageError } from "../storage/storage-error.js";
-import type { Standing } from "./standing.js";
+import { BATCH_HEADER_BYTES, baseOffset, crc, partitionLeaderEpoch } from "../protocol/records/batch.ts";
+import type { Log } from "../storage/log.ts";
+import { LogRead } from "../storage/log-read.ts";
+import { StorageError } from "../storage/storage-error.ts";
+import type { Standing } from "./standing.ts";
 
 /** The part of `RaftNode` that `HistoryCheck` uses. */
 export interface HistoryCheckOwner {

@@ -1,4 +1,4 @@
-import type { NodeConfig } from "../config/node-config.js";
+import type { NodeConfig } from "../config/node-config.ts";
 
 /**
  * Times in ms after which a node considers another node silent. A leader must step down by itself

@@ -1,7 +1,7 @@
-import { errorName } from "../protocol/errors.js";
-import type { Log } from "../storage/log.js";
-import { LogRead } from "../storage/log-read.js";
-import type { ControlRecordReader, ControlRecordSink } from "./control-records.js";
+import { errorName } from "../protocol/errors.ts";
+import type { Log } from "../storage/log.ts";
+import { LogRead } from "../storage/log-read.ts";
+import type { ControlRecordReader, ControlRecordSink } from "./control-records.ts";
 
 export interface LogScanListener {
   /**

@@ -1,5 +1,5 @@
-import type { AwakeClock } from "./awake-clock.js";
-import type { Quorum } from "./quorum.js";
+import type { AwakeClock } from "./awake-clock.ts";
+import type { Quorum } from "./quorum.ts";
 
 /** Called when a held response may be sent. `isLeading` is false if this node no longer leads. */
 export type GateTask = (isLeading: boolean) => void;

@@ -1,9 +1,9 @@
-import { DiskError, type Ports, type Timer, type TimerTask } from "../ports/index.js";
-import { renameUnknownSegments } from "../storage/damage/lost-files.js";
-import { recordRepair } from "../storage/damage/repair-stats.js";
-import type { Log } from "../storage/log.js";
-import { readSnapshot } from "./snapshots/snapshot-reader.js";
-import type { SnapshotStore, StoredSnapshot } from "./snapshots/snapshot-store.js";
+import { DiskError, type Ports, type Timer, type TimerTask } from "../ports/index.ts";
+import { renameUnknownSegments } from "../storage/damage/lost-files.ts";
+import { recordRepair } from "../storage/damage/repair-stats.ts";
+import type { Log } from "../storage/log.ts";
+import { readSnapshot } from "./snapshots/snapshot-reader.ts";
+import type { SnapshotStore, StoredSnapshot } from "./snapshots/snapshot-store.ts";
 
 /** Time within which a snapshot must replace the damage, in ms. */
 const DEADLINE_MS = 5000;

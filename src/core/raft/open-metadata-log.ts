@@ -1,10 +1,10 @@
-import { METADATA_TOPIC, partitionDirectoryName, QUORUM_STATE } from "../storage/files/file-names.js";
-import type { Log } from "../storage/log.js";
-import type { LogConfig } from "../storage/log-config.js";
-import type { LogManager } from "../storage/log-manager.js";
-import { readElectionState } from "./election/election-store.js";
-import type { VoterMemory } from "./raft-options.js";
-import { readVoterFile, type VoterRecord } from "./voters/voter-file.js";
+import { METADATA_TOPIC, partitionDirectoryName, QUORUM_STATE } from "../storage/files/file-names.ts";
+import type { Log } from "../storage/log.ts";
+import type { LogConfig } from "../storage/log-config.ts";
+import type { LogManager } from "../storage/log-manager.ts";
+import { readElectionState } from "./election/election-store.ts";
+import type { VoterMemory } from "./raft-options.ts";
+import { readVoterFile, type VoterRecord } from "./voters/voter-file.ts";
 
 /**
  * Opens the metadata log in the directory `path`, and checks it against the node's voter file.

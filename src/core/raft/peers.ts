@@ -1,7 +1,7 @@
-import { type NoResponse, PeerLink, type PeerLinkListener } from "../client/peer-link.js";
-import { Stamper } from "../client/stamper.js";
-import type { NetworkError, NodeAddress, Ports } from "../ports/index.js";
-import { Apis } from "../protocol/apis.js";
+import { type NoResponse, PeerLink, type PeerLinkListener } from "../client/peer-link.ts";
+import { Stamper } from "../client/stamper.ts";
+import type { NetworkError, NodeAddress, Ports } from "../ports/index.ts";
+import { Apis } from "../protocol/apis.ts";
 
 /**
  * How a connection ended. It is `closed` by the peer, as at the exit of its process. It is `reset` or refused by the

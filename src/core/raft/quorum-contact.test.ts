@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { currentAwakeMoment } from "../client/contact.js";
-import type { Ports } from "../ports/index.js";
-import { TestPorts } from "../storage/testing/ports.js";
-import { FetchContacts } from "./fetch-contacts.js";
-import type { Quorum } from "./quorum.js";
-import { QuorumContact } from "./quorum-contact.js";
-import type { RaftListener } from "./raft-listener.js";
+import { currentAwakeMoment } from "../client/contact.ts";
+import type { Ports } from "../ports/index.ts";
+import { TestPorts } from "../storage/testing/ports.ts";
+import { FetchContacts } from "./fetch-contacts.ts";
+import type { Quorum } from "./quorum.ts";
+import { QuorumContact } from "./quorum-contact.ts";
+import type { RaftListener } from "./raft-listener.ts";
 
 const ISOLATED_MS = 1000;
 

@@ -1,11 +1,11 @@
-import { awakeMs } from "../base/awake-time.js";
-import { type AwakeMoment, currentAwakeMoment, currentMoment, elapsedMs, type Moment } from "../client/contact.js";
-import type { Clock, Ports } from "../ports/index.js";
-import type { FetchContacts } from "./fetch-contacts.js";
-import { STALE_CONTACT_MS } from "./liveness-times.js";
-import type { Quorum } from "./quorum.js";
-import type { RaftListener } from "./raft-listener.js";
-import type { Leader } from "./states/leader.js";
+import { awakeMs } from "../base/awake-time.ts";
+import { type AwakeMoment, currentAwakeMoment, currentMoment, elapsedMs, type Moment } from "../client/contact.ts";
+import type { Clock, Ports } from "../ports/index.ts";
+import type { FetchContacts } from "./fetch-contacts.ts";
+import { STALE_CONTACT_MS } from "./liveness-times.ts";
+import type { Quorum } from "./quorum.ts";
+import type { RaftListener } from "./raft-listener.ts";
+import type { Leader } from "./states/leader.ts";
 
 /**
  * How long a voter counts as down after refusing a connection, in ms. The connection is retried at

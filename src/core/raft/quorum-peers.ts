@@ -1,9 +1,9 @@
-import type { NodeAddress } from "../ports/index.js";
-import type { Peer, Peers } from "./peers.js";
-import type { Quorum } from "./quorum.js";
-import type { RaftRequest } from "./raft-request.js";
-import type { VoterHistory } from "./voters/voter-history.js";
-import type { RaftEndpoint, Voter } from "./voters/voter-set.js";
+import type { NodeAddress } from "../ports/index.ts";
+import type { Peer, Peers } from "./peers.ts";
+import type { Quorum } from "./quorum.ts";
+import type { RaftRequest } from "./raft-request.ts";
+import type { VoterHistory } from "./voters/voter-history.ts";
+import type { RaftEndpoint, Voter } from "./voters/voter-set.ts";
 
 /** Provides the endpoints of the leader and of the voters, and the connections to them. */
 export class QuorumPeers {

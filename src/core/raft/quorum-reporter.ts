@@ -1,11 +1,11 @@
-import type { Ports } from "../ports/index.js";
-import { NewerReleaseError } from "../protocol/protocol-error.js";
-import type { Log } from "../storage/log.js";
-import { CommitDelivery, type DeliveryOwner } from "./commit-delivery.js";
-import type { Quorum } from "./quorum.js";
-import type { RaftListener } from "./raft-listener.js";
-import type { SnapshotContent } from "./snapshots/snapshot-reader.js";
-import type { Leader } from "./states/leader.js";
+import type { Ports } from "../ports/index.ts";
+import { NewerReleaseError } from "../protocol/protocol-error.ts";
+import type { Log } from "../storage/log.ts";
+import { CommitDelivery, type DeliveryOwner } from "./commit-delivery.ts";
+import type { Quorum } from "./quorum.ts";
+import type { RaftListener } from "./raft-listener.ts";
+import type { SnapshotContent } from "./snapshots/snapshot-reader.ts";
+import type { Leader } from "./states/leader.ts";
 
 /** The part of `RaftNode` that `QuorumReporter` uses. */
 export interface QuorumReporterOwner {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { ZERO_UUID } from "../base/uuid.js";
-import type { ElectionState } from "./election/election-state.js";
-import { Quorum, type QuorumTimeouts } from "./quorum.js";
-import { VoterSet } from "./voters/voter-set.js";
+import { SeededRandom } from "../base/random.ts";
+import { ZERO_UUID } from "../base/uuid.ts";
+import type { ElectionState } from "./election/election-state.ts";
+import { Quorum, type QuorumTimeouts } from "./quorum.ts";
+import { VoterSet } from "./voters/voter-set.ts";
 
 const TIMES = {
   electionTimeoutMs: 1000,

@@ -1,15 +1,15 @@
-import { assert, unreachable } from "../base/assert.js";
-import { SlowestResponse } from "../client/slowest-response.js";
-import type { Random } from "../ports/index.js";
-import { ElectionDelays } from "./election/election-delays.js";
-import type { ElectionState } from "./election/election-state.js";
-import { Candidate } from "./states/candidate.js";
-import { Follower } from "./states/follower.js";
-import { Leader } from "./states/leader.js";
-import { Prospective } from "./states/prospective.js";
-import { Resigned } from "./states/resigned.js";
-import { Unattached } from "./states/unattached.js";
-import type { RaftEndpoint, ReplicaKey, VoterSet } from "./voters/voter-set.js";
+import { assert, unreachable } from "../base/assert.ts";
+import { SlowestResponse } from "../client/slowest-response.ts";
+import type { Random } from "../ports/index.ts";
+import { ElectionDelays } from "./election/election-delays.ts";
+import type { ElectionState } from "./election/election-state.ts";
+import { Candidate } from "./states/candidate.ts";
+import { Follower } from "./states/follower.ts";
+import { Leader } from "./states/leader.ts";
+import { Prospective } from "./states/prospective.ts";
+import { Resigned } from "./states/resigned.ts";
+import { Unattached } from "./states/unattached.ts";
+import type { RaftEndpoint, ReplicaKey, VoterSet } from "./voters/voter-set.ts";
 
 export type QuorumRole = Unattached | Prospective | Candidate | Leader | Resigned | Follower;
 

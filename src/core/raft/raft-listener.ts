@@ -1,5 +1,5 @@
-import type { DiskError } from "../ports/index.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
+import type { DiskError } from "../ports/index.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
 
 /** A committed batch of the metadata log. For a control batch, `records` is empty. */
 export interface CommittedRecords {

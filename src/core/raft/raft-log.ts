@@ -1,15 +1,15 @@
-import { assert } from "../base/assert.js";
-import type { Ports } from "../ports/index.js";
-import { errorName } from "../protocol/errors.js";
-import { buildBatch, type RecordInput } from "../protocol/records/builder.js";
-import type { Log } from "../storage/log.js";
-import type { LogRead } from "../storage/log-read.js";
-import { ControlRecordReader, type ControlRecordSink } from "./control-records.js";
-import { type LogScanListener, LogScanner } from "./log-scanner.js";
-import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshots/snapshot-store.js";
-import type { VoterHistory } from "./voters/voter-history.js";
-import type { VoterSet } from "./voters/voter-set.js";
-import type { LogPosition } from "./voters/voter-verdict.js";
+import { assert } from "../base/assert.ts";
+import type { Ports } from "../ports/index.ts";
+import { errorName } from "../protocol/errors.ts";
+import { buildBatch, type RecordInput } from "../protocol/records/builder.ts";
+import type { Log } from "../storage/log.ts";
+import type { LogRead } from "../storage/log-read.ts";
+import { ControlRecordReader, type ControlRecordSink } from "./control-records.ts";
+import { type LogScanListener, LogScanner } from "./log-scanner.ts";
+import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshots/snapshot-store.ts";
+import type { VoterHistory } from "./voters/voter-history.ts";
+import type { VoterSet } from "./voters/voter-set.ts";
+import type { LogPosition } from "./voters/voter-verdict.ts";
 
 export interface RaftLogOwner {
   /** Called after whole batches have been appended. */

@@ -1,9 +1,9 @@
-import { ZERO_UUID } from "../base/uuid.js";
-import type { HostPort, NodeConfig } from "../config/node-config.js";
-import { livenessTimes } from "./liveness-times.js";
-import type { QuorumTimeouts } from "./quorum.js";
-import type { VoterRecord } from "./voters/voter-file.js";
-import { type RaftEndpoint, VoterSet } from "./voters/voter-set.js";
+import { ZERO_UUID } from "../base/uuid.ts";
+import type { HostPort, NodeConfig } from "../config/node-config.ts";
+import { livenessTimes } from "./liveness-times.ts";
+import type { QuorumTimeouts } from "./quorum.ts";
+import type { VoterRecord } from "./voters/voter-file.ts";
+import { type RaftEndpoint, VoterSet } from "./voters/voter-set.ts";
 
 export interface RaftOptions {
   /**

@@ -1,5 +1,5 @@
-import type { Api } from "../protocol/apis.js";
-import type { Input, Value } from "../protocol/schema.js";
+import type { Api } from "../protocol/apis.ts";
+import type { Input, Value } from "../protocol/schema.ts";
 
 /**
  * A request to the quorum: Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch of the metadata topic,

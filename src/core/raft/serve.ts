@@ -1,19 +1,19 @@
-import { unreachable } from "../base/assert.js";
-import { Apis } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { type DescribeQuorumOwner, describeQuorum } from "./describe-quorum.js";
+import { unreachable } from "../base/assert.ts";
+import { Apis } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { type DescribeQuorumOwner, describeQuorum } from "./describe-quorum.ts";
 import {
   type ElectionRequestsOwner,
   serveBeginQuorumEpoch,
   serveEndQuorumEpoch,
   serveVote,
-} from "./election/election-requests.js";
-import type { FetchService } from "./fetch-service.js";
-import type { RaftRequest } from "./raft-request.js";
-import type { RelayRoutes } from "./relay/relay-routes.js";
-import { type SnapshotServiceOwner, serveFetchSnapshot } from "./snapshots/snapshot-service.js";
-import type { CallerCheck } from "./voters/caller-check.js";
-import type { VoterChanges } from "./voters/voter-changes.js";
+} from "./election/election-requests.ts";
+import type { FetchService } from "./fetch-service.ts";
+import type { RaftRequest } from "./raft-request.ts";
+import type { RelayRoutes } from "./relay/relay-routes.ts";
+import { type SnapshotServiceOwner, serveFetchSnapshot } from "./snapshots/snapshot-service.ts";
+import type { CallerCheck } from "./voters/caller-check.ts";
+import type { VoterChanges } from "./voters/voter-changes.ts";
 
 /** The parts of `RaftNode` that the request handlers use. */
 export interface RaftServices extends ElectionRequestsOwner, DescribeQuorumOwner, SnapshotServiceOwner {

@@ -1,22 +1,22 @@
-import { randomUuid, type Uuid, ZERO_UUID } from "../base/uuid.js";
-import type { DiskCompletion, DiskError, Ports } from "../ports/index.js";
-import { asciiBytes } from "../storage/files/checkpoint-file.js";
-import { checksum } from "../storage/files/checksum.js";
-import type { Log } from "../storage/log.js";
-import type { AwakeClock } from "./awake-clock.js";
-import type { ElectionState } from "./election/election-state.js";
-import type { Quorum } from "./quorum.js";
-import type { RaftLog } from "./raft-log.js";
-import type { RaftOptions, VoterMemory } from "./raft-options.js";
-import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.js";
+import { randomUuid, type Uuid, ZERO_UUID } from "../base/uuid.ts";
+import type { DiskCompletion, DiskError, Ports } from "../ports/index.ts";
+import { asciiBytes } from "../storage/files/checkpoint-file.ts";
+import { checksum } from "../storage/files/checksum.ts";
+import type { Log } from "../storage/log.ts";
+import type { AwakeClock } from "./awake-clock.ts";
+import type { ElectionState } from "./election/election-state.ts";
+import type { Quorum } from "./quorum.ts";
+import type { RaftLog } from "./raft-log.ts";
+import type { RaftOptions, VoterMemory } from "./raft-options.ts";
+import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.ts";
 import {
   EMPTY_VOTER_RECORD,
   knowsOfLaterRecords,
   VoterFile,
   type VoterFileOwner,
   type VoterRecord,
-} from "./voters/voter-file.js";
-import type { VoterSet } from "./voters/voter-set.js";
+} from "./voters/voter-file.ts";
+import type { VoterSet } from "./voters/voter-set.ts";
 import {
   CONDUCT_RULES,
   type Conduct,
@@ -34,7 +34,7 @@ import {
   type VoterFacts,
   type VoteVerdict,
   voteVerdict,
-} from "./voters/voter-verdict.js";
+} from "./voters/voter-verdict.ts";
 
 /** Number of other voters whose directories fit into the voter file. */
 const MAX_DIRECTORIES = 8;

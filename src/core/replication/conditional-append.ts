@@ -1,7 +1,7 @@
 // The schema registry appends a batch only if the log still ends where the registry last read it.
 // The condition travels in the batch's base offset. Other producers must send 0 there, so a leader
 // that does not know conditions rejects the batch.
-import { BATCH_HEADER_BYTES, baseOffset, setBaseOffset } from "../protocol/records/batch.js";
+import { BATCH_HEADER_BYTES, baseOffset, setBaseOffset } from "../protocol/records/batch.ts";
 
 export const SCHEMAS_TOPIC = "_schemas";
 export const REGISTRY_CLIENT = "__schema_registry";

@@ -1,15 +1,15 @@
-import { ErrorCode } from "../protocol/errors.js";
-import type { Log } from "../storage/log.js";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Log } from "../storage/log.ts";
 import type {
   CoordinatorAppend,
   CoordinatorObserver,
   CoordinatorPort,
   TransactionOptions,
-} from "./coordinator-port.js";
-import { admitOrHandOver } from "./full-disks.js";
-import { type AppendOptions, appendAsLeader } from "./leader-append.js";
-import { AppendPart } from "./operations/append-operation.js";
-import type { Partition } from "./partition.js";
+} from "./coordinator-port.ts";
+import { admitOrHandOver } from "./full-disks.ts";
+import { type AppendOptions, appendAsLeader } from "./leader-append.ts";
+import { AppendPart } from "./operations/append-operation.ts";
+import type { Partition } from "./partition.ts";
 
 /** Room that a coordinator needs before it changes its state, because a failed append forces a reload. */
 const EXPECTED_BATCH_BYTES = 16384;

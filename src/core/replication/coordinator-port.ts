@@ -1,5 +1,5 @@
-import type { Log } from "../storage/log.js";
-import type { BatchGuard } from "../storage/producers/verification-guard.js";
+import type { Log } from "../storage/log.ts";
+import type { BatchGuard } from "../storage/producers/verification-guard.ts";
 
 /**
  * Reports changes in the partitions of an internal topic to its coordinator (groups, transactions,

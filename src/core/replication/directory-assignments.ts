@@ -1,10 +1,10 @@
-import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
-import type { CallHandler } from "../client/peer-link.js";
-import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
-import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { Partition } from "./partition.js";
-import type { ReplicaContext } from "./replica-context.js";
+import { DIRECTORY_LOST, type Uuid } from "../base/uuid.ts";
+import type { CallHandler } from "../client/peer-link.ts";
+import type { Timer, TimerTask, TurnTask } from "../ports/index.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Partition } from "./partition.ts";
+import type { ReplicaContext } from "./replica-context.ts";
 
 type AssignReplicasToDirs = typeof Apis.AssignReplicasToDirs;
 type TopicAssignment = NonNullable<

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../protocol/errors.js";
-import { offsetsOf } from "../storage/testing/batches.js";
-import { appendFetchedRecords, divergingOffset, nextFetchOffset, truncateDamage } from "./fetcher/follower-log.js";
-import { FetchPart } from "./operations/fetch-part.js";
-import { TestFetch, TestReplicas, TOPIC, TOPIC_ID } from "./replica-manager.test.support.js";
+import { ErrorCode } from "../protocol/errors.ts";
+import { offsetsOf } from "../storage/testing/batches.ts";
+import { appendFetchedRecords, divergingOffset, nextFetchOffset, truncateDamage } from "./fetcher/follower-log.ts";
+import { FetchPart } from "./operations/fetch-part.ts";
+import { TestFetch, TestReplicas, TOPIC, TOPIC_ID } from "./replica-manager.test.support.ts";
 
 test("consumers get records as soon as they are committed", () => {
   const replicas = new TestReplicas();

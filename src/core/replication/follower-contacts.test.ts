@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Connection, Network } from "../ports/index.js";
-import { registration, TestReplicas } from "./replica-manager.test.support.js";
+import type { Connection, Network } from "../ports/index.ts";
+import { registration, TestReplicas } from "./replica-manager.test.support.ts";
 
 test("a silent follower is probed even if it has restarted at a different address", () => {
   const probedPorts: number[] = [];

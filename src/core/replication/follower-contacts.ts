@@ -1,12 +1,12 @@
-import { currentMoment, elapsedMs, type Moment } from "../client/contact.js";
-import { LivenessProbe, StallDetector } from "../client/liveness-probe.js";
-import type { BrokerRegistration, Endpoint } from "../metadata/image.js";
-import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { livenessTimes } from "../raft/liveness-times.js";
-import { removeSilentFollowers } from "./isr-changes.js";
-import type { Partition } from "./partition.js";
-import type { ReplicaContext } from "./replica-context.js";
+import { currentMoment, elapsedMs, type Moment } from "../client/contact.ts";
+import { LivenessProbe, StallDetector } from "../client/liveness-probe.ts";
+import type { BrokerRegistration, Endpoint } from "../metadata/image.ts";
+import type { Timer, TimerTask, TurnTask } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { livenessTimes } from "../raft/liveness-times.ts";
+import { removeSilentFollowers } from "./isr-changes.ts";
+import type { Partition } from "./partition.ts";
+import type { ReplicaContext } from "./replica-context.ts";
 
 interface FollowerContactsOwner extends ReplicaContext {
   partitions(): readonly Partition[];

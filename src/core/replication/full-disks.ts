@@ -1,12 +1,12 @@
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import { isInternalTopic } from "../metadata/coordinator-types.js";
-import { RECOVERING } from "../metadata/image.js";
-import type { FetchRequest } from "../protocol/messages/01-fetch.js";
-import { type DiskWriter, leavesTooLittle, spaceOf } from "../storage/directories/disk-reserve.js";
-import type { Log } from "../storage/log.js";
-import { shrinkIsr } from "./isr-changes.js";
-import type { Partition } from "./partition.js";
-import type { ReplicaContext } from "./replica-context.js";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import { isInternalTopic } from "../metadata/coordinator-types.ts";
+import { RECOVERING } from "../metadata/image.ts";
+import type { FetchRequest } from "../protocol/messages/01-fetch.ts";
+import { type DiskWriter, leavesTooLittle, spaceOf } from "../storage/directories/disk-reserve.ts";
+import type { Log } from "../storage/log.ts";
+import { shrinkIsr } from "./isr-changes.ts";
+import type { Partition } from "./partition.ts";
+import type { ReplicaContext } from "./replica-context.ts";
 
 /** The part of `ReplicaManager` that `onFollowerSpace` uses. */
 interface FollowerSpaceOwner extends ReplicaContext {

@@ -1,10 +1,10 @@
-import { DIRECTORY_LOST } from "../base/uuid.js";
-import { RECOVERING } from "../metadata/image.js";
-import { directoryOf } from "../metadata/partition.js";
-import type { Log } from "../storage/log.js";
-import type { Partition } from "./partition.js";
-import type { RemoteReplica } from "./remote-replica.js";
-import { hasAllCommitted } from "./replica-rules.js";
+import { DIRECTORY_LOST } from "../base/uuid.ts";
+import { RECOVERING } from "../metadata/image.ts";
+import { directoryOf } from "../metadata/partition.ts";
+import type { Log } from "../storage/log.ts";
+import type { Partition } from "./partition.ts";
+import type { RemoteReplica } from "./remote-replica.ts";
+import { hasAllCommitted } from "./replica-rules.ts";
 
 /**
  * Returns whether a follower may join the ISR. Its broker must be unfenced, responsive and not

@@ -1,5 +1,5 @@
-import { RECOVERED } from "../metadata/image.js";
-import type { Partition } from "./partition.js";
+import { RECOVERED } from "../metadata/image.ts";
+import type { Partition } from "./partition.ts";
 
 /**
  * An ISR change that a leader requested from the controller. It may already be in effect, unless

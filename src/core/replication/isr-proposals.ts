@@ -1,9 +1,9 @@
-import type { CallHandler } from "../client/peer-link.js";
-import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
-import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { IsrProposal } from "./isr-proposal.js";
-import type { ReplicaContext } from "./replica-context.js";
+import type { CallHandler } from "../client/peer-link.ts";
+import type { Timer, TimerTask, TurnTask } from "../ports/index.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { IsrProposal } from "./isr-proposal.ts";
+import type { ReplicaContext } from "./replica-context.ts";
 
 type AlterPartition = typeof Apis.AlterPartition;
 type PartitionResult = ResponseOf<AlterPartition>["topics"][number]["partitions"][number];

@@ -1,12 +1,12 @@
-import { AssertionError } from "../base/assert.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { CheckedBatch, RecordError } from "../protocol/records/validate.js";
-import type { AppendOrigin } from "../storage/log-append.js";
-import type { BatchGuard } from "../storage/producers/verification-guard.js";
-import { admitOrHandOver } from "./full-disks.js";
-import type { RejectedBatches, SentBatch } from "./operations/rejected-batches.js";
-import type { Partition } from "./partition.js";
-import type { AppendWaits } from "./partition-waits.js";
+import { AssertionError } from "../base/assert.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { CheckedBatch, RecordError } from "../protocol/records/validate.ts";
+import type { AppendOrigin } from "../storage/log-append.ts";
+import type { BatchGuard } from "../storage/producers/verification-guard.ts";
+import { admitOrHandOver } from "./full-disks.ts";
+import type { RejectedBatches, SentBatch } from "./operations/rejected-batches.ts";
+import type { Partition } from "./partition.ts";
+import type { AppendWaits } from "./partition-waits.ts";
 
 /** A batch to append to a partition that this broker leads. */
 export interface BatchToAppend extends SentBatch {

@@ -1,18 +1,18 @@
-import { assert } from "../base/assert.js";
-import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { type MetadataImage, type PartitionImage, RECOVERING } from "../metadata/image.js";
-import { directoryOf, isReservedDirectory } from "../metadata/partition.js";
-import { readNote } from "../metadata/undo-notes.js";
-import { DiskError, type TimerTask } from "../ports/index.js";
-import { type MovedLog, MovedLogs } from "../storage/directories/reassigned-logs.js";
-import type { Log } from "../storage/log.js";
-import type { RetainedCopy } from "../storage/retained/retained-copy.js";
-import type { DirectoryMoves } from "./moves/directory-moves.js";
-import { Partition, type PartitionOwner } from "./partition.js";
-import type { PartitionSet } from "./partition-set.js";
-import type { DamagedReplicas } from "./repair/damaged-replicas.js";
-import { type ReplicaFacts, replicaStanding, STANDING_RULES } from "./repair/replica-standing.js";
+import { assert } from "../base/assert.ts";
+import { DIRECTORY_LOST, type Uuid } from "../base/uuid.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { type MetadataImage, type PartitionImage, RECOVERING } from "../metadata/image.ts";
+import { directoryOf, isReservedDirectory } from "../metadata/partition.ts";
+import { readNote } from "../metadata/undo-notes.ts";
+import { DiskError, type TimerTask } from "../ports/index.ts";
+import { type MovedLog, MovedLogs } from "../storage/directories/reassigned-logs.ts";
+import type { Log } from "../storage/log.ts";
+import type { RetainedCopy } from "../storage/retained/retained-copy.ts";
+import type { DirectoryMoves } from "./moves/directory-moves.ts";
+import { Partition, type PartitionOwner } from "./partition.ts";
+import type { PartitionSet } from "./partition-set.ts";
+import type { DamagedReplicas } from "./repair/damaged-replicas.ts";
+import { type ReplicaFacts, replicaStanding, STANDING_RULES } from "./repair/replica-standing.ts";
 
 interface MetadataChangesOwner extends PartitionOwner {
   readonly fetchers: { assignFetcher(partition: Partition): void };

@@ -1,5 +1,5 @@
-import type { Uuid } from "../base/uuid.js";
-import type { Partition } from "./partition.js";
+import type { Uuid } from "../base/uuid.ts";
+import type { Partition } from "./partition.ts";
 
 /** The partitions with a replica on this broker, by topic id and by name. */
 export class PartitionSet {

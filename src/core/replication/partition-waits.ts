@@ -1,4 +1,4 @@
-import type { RemoteReplica } from "./remote-replica.js";
+import type { RemoteReplica } from "./remote-replica.ts";
 
 /** A batch whose producer is waiting for an acknowledgement. */
 export interface AppendWait {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fatalWorkOf } from "../base/containment.js";
-import { DiskError } from "../ports/index.js";
-import type { Apis, RequestOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { removeSilentFollowers } from "./isr-changes.js";
-import { registration, TestReplicas, TOPIC } from "./replica-manager.test.support.js";
+import { fatalWorkOf } from "../base/containment.ts";
+import { DiskError } from "../ports/index.ts";
+import type { Apis, RequestOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { removeSilentFollowers } from "./isr-changes.ts";
+import { registration, TestReplicas, TOPIC } from "./replica-manager.test.support.ts";
 
 test("an append with acks=all is acknowledged once every ISR member has the record", () => {
   const replicas = new TestReplicas();

@@ -1,16 +1,16 @@
-import { assert } from "../base/assert.js";
-import { fatal } from "../base/containment.js";
-import type { Uuid } from "../base/uuid.js";
-import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../metadata/image.js";
-import type { DiskError } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { NOTHING_RELEASED, type TombstoneAgreement } from "../storage/compaction/tombstone-waits.js";
-import type { Log } from "../storage/log.js";
-import type { LogDamage, LogListener } from "../storage/log-listener.js";
-import { CompactedCopy } from "./fetcher/compacted-copy.js";
-import { expandIsr, isAboutToJoin } from "./isr-changes.js";
-import { IsrProposal } from "./isr-proposal.js";
-import { AppendStreak } from "./operations/append-streak.js";
+import { assert } from "../base/assert.ts";
+import { fatal } from "../base/containment.ts";
+import type { Uuid } from "../base/uuid.ts";
+import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../metadata/image.ts";
+import type { DiskError } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { NOTHING_RELEASED, type TombstoneAgreement } from "../storage/compaction/tombstone-waits.ts";
+import type { Log } from "../storage/log.ts";
+import type { LogDamage, LogListener } from "../storage/log-listener.ts";
+import { CompactedCopy } from "./fetcher/compacted-copy.ts";
+import { expandIsr, isAboutToJoin } from "./isr-changes.ts";
+import { IsrProposal } from "./isr-proposal.ts";
+import { AppendStreak } from "./operations/append-streak.ts";
 import {
   AppendWaits,
   type DeleteWait,
@@ -19,13 +19,13 @@ import {
   type FollowerPart,
   type SessionPart,
   type WaitingFetch,
-} from "./partition-waits.js";
-import { RemoteReplica } from "./remote-replica.js";
-import type { ReplicaContext } from "./replica-context.js";
-import { mustResign, nextHighWatermark } from "./replica-rules.js";
-import { assertSynced } from "./synced-check.js";
-import { agreementOf } from "./tombstone-agreement.js";
-import type { TopicStats, TopicStatsTable } from "./topic-stats.js";
+} from "./partition-waits.ts";
+import { RemoteReplica } from "./remote-replica.ts";
+import type { ReplicaContext } from "./replica-context.ts";
+import { mustResign, nextHighWatermark } from "./replica-rules.ts";
+import { assertSynced } from "./synced-check.ts";
+import { agreementOf } from "./tombstone-agreement.ts";
+import type { TopicStats, TopicStatsTable } from "./topic-stats.ts";
 
 /** The part of `ReplicaManager` that a partition uses. */
 export interface PartitionOwner extends ReplicaContext {

@@ -1,8 +1,8 @@
-import type { EventFeed } from "../base/events.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import type { ReplicationOptions } from "./replication-options.js";
-import type { ReplicationThrottles } from "./throttles/replication-throttles.js";
+import type { EventFeed } from "../base/events.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import type { ReplicationOptions } from "./replication-options.ts";
+import type { ReplicationThrottles } from "./throttles/replication-throttles.ts";
 
 /** State and services that all parts of replication share. The replica manager provides them. */
 export interface ReplicaContext {

@@ -1,8 +1,8 @@
-import { fatal } from "../base/containment.js";
-import type { EventFeed } from "../base/events.js";
-import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
-import { heapPart } from "../config/memory/budget.js";
-import type { MetadataDelta } from "../metadata/delta.js";
+import { fatal } from "../base/containment.ts";
+import type { EventFeed } from "../base/events.ts";
+import { DIRECTORY_LOST, type Uuid } from "../base/uuid.ts";
+import { heapPart } from "../config/memory/budget.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
 import {
   ConfigResource,
   emptyImage,
@@ -11,38 +11,38 @@ import {
   NO_LEADER,
   type PartitionImage,
   parseConfigKey,
-} from "../metadata/image.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
-import { directoryOf } from "../metadata/partition.js";
-import { changedNotes, readNote } from "../metadata/undo-notes.js";
-import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { Log } from "../storage/log.js";
-import { CoordinatorAccess } from "./coordinator-access.js";
-import type { CoordinatorPort } from "./coordinator-port.js";
-import { DirectoryAssignments } from "./directory-assignments.js";
-import { ReplicaFetchers } from "./fetcher/replica-fetchers.js";
-import { FollowerContacts } from "./follower-contacts.js";
-import { shrinkIsr } from "./isr-changes.js";
-import { IsrProposals } from "./isr-proposals.js";
-import { MetadataChanges } from "./metadata-changes.js";
-import type { DirectoryMoves } from "./moves/directory-moves.js";
-import type { AppendPart } from "./operations/append-operation.js";
-import type { FetchOperation } from "./operations/fetch-operation.js";
-import { FetchSessions } from "./operations/fetch-session.js";
-import { Operations } from "./operations/operations.js";
-import type { Partition } from "./partition.js";
-import { PartitionSet } from "./partition-set.js";
-import { DamagedReplicas } from "./repair/damaged-replicas.js";
-import { HoleRepairs } from "./repair/hole-repairs.js";
-import type { ReplicaContext } from "./replica-context.js";
-import { needsReport } from "./replica-reports.js";
-import { isRackAwareSelector } from "./replica-selector.js";
-import type { ReplicationOptions } from "./replication-options.js";
-import { ReplicationThrottles } from "./throttles/replication-throttles.js";
-import type { TierManager } from "./tiers/tier-manager.js";
-import { TopicStatsTable } from "./topic-stats.js";
-import { UncleanElections } from "./unclean-elections.js";
+} from "../metadata/image.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
+import { directoryOf } from "../metadata/partition.ts";
+import { changedNotes, readNote } from "../metadata/undo-notes.ts";
+import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Log } from "../storage/log.ts";
+import { CoordinatorAccess } from "./coordinator-access.ts";
+import type { CoordinatorPort } from "./coordinator-port.ts";
+import { DirectoryAssignments } from "./directory-assignments.ts";
+import { ReplicaFetchers } from "./fetcher/replica-fetchers.ts";
+import { FollowerContacts } from "./follower-contacts.ts";
+import { shrinkIsr } from "./isr-changes.ts";
+import { IsrProposals } from "./isr-proposals.ts";
+import { MetadataChanges } from "./metadata-changes.ts";
+import type { DirectoryMoves } from "./moves/directory-moves.ts";
+import type { AppendPart } from "./operations/append-operation.ts";
+import type { FetchOperation } from "./operations/fetch-operation.ts";
+import { FetchSessions } from "./operations/fetch-session.ts";
+import { Operations } from "./operations/operations.ts";
+import type { Partition } from "./partition.ts";
+import { PartitionSet } from "./partition-set.ts";
+import { DamagedReplicas } from "./repair/damaged-replicas.ts";
+import { HoleRepairs } from "./repair/hole-repairs.ts";
+import type { ReplicaContext } from "./replica-context.ts";
+import { needsReport } from "./replica-reports.ts";
+import { isRackAwareSelector } from "./replica-selector.ts";
+import type { ReplicationOptions } from "./replication-options.ts";
+import { ReplicationThrottles } from "./throttles/replication-throttles.ts";
+import type { TierManager } from "./tiers/tier-manager.ts";
+import { TopicStatsTable } from "./topic-stats.ts";
+import { UncleanElections } from "./unclean-elections.ts";
 
 /**
  * Manages this broker's replicas. Creates and removes them and makes them leaders or followers as

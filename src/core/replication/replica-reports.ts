@@ -1,6 +1,6 @@
-import type { ReplicaReport } from "../metadata/controller/replica-evidence.js";
-import type { Partition } from "./partition.js";
-import { mustReport } from "./replica-rules.js";
+import type { ReplicaReport } from "../metadata/controller/replica-evidence.ts";
+import type { Partition } from "./partition.ts";
+import { mustReport } from "./replica-rules.ts";
 
 export function needsReport({ log, image, manager }: Partition): boolean {
   return log !== null && log.failure === null && mustReport(image, manager.nodeId, log.isUnverified);

@@ -1,12 +1,12 @@
 // The cases that the explorer's small searches do not reach.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DIRECTORY_LOST } from "../base/uuid.js";
-import type { PartitionImage } from "../metadata/image.js";
-import { LeaderEpochs } from "../storage/leader-epochs.js";
-import type { Log } from "../storage/log.js";
-import { divergingOffset } from "./fetcher/follower-log.js";
-import { countedEnd, divergenceAction, mustReport, mustResign, nextHighWatermark } from "./replica-rules.js";
+import { DIRECTORY_LOST } from "../base/uuid.ts";
+import type { PartitionImage } from "../metadata/image.ts";
+import { LeaderEpochs } from "../storage/leader-epochs.ts";
+import type { Log } from "../storage/log.ts";
+import { divergingOffset } from "./fetcher/follower-log.ts";
+import { countedEnd, divergenceAction, mustReport, mustResign, nextHighWatermark } from "./replica-rules.ts";
 
 test("the high watermark waits for a follower outside the ISR only if it is about to join", () => {
   const replicas = [{ endOffset: 7, inMaximalIsr: false }];

@@ -1,7 +1,7 @@
 // A replica's decisions as pure functions, which test/sim/explorer/ checks together with the controller's.
-import { DIRECTORY_LOST } from "../base/uuid.js";
-import { NO_LEADER, type PartitionImage } from "../metadata/image.js";
-import { directoryOf, isEligible } from "../metadata/partition.js";
+import { DIRECTORY_LOST } from "../base/uuid.ts";
+import { NO_LEADER, type PartitionImage } from "../metadata/image.ts";
+import { directoryOf, isEligible } from "../metadata/partition.ts";
 
 export interface FollowerProgress {
   /** The follower's `countedEnd`; −1 if it has not fetched. */

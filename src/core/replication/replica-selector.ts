@@ -1,5 +1,5 @@
-import type { MetadataImage } from "../metadata/image.js";
-import type { Partition } from "./partition.js";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Partition } from "./partition.ts";
 
 /** The part of `ReplicaManager` that selects replicas for consumers. */
 export interface RackSelection {

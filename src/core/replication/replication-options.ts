@@ -1,12 +1,12 @@
-import type { EventFeed } from "../base/events.js";
-import type { CallHandler, NoResponse } from "../client/peer-link.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { TopicSettings } from "../config/settings.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Api } from "../protocol/apis.js";
-import type { Input } from "../protocol/schema.js";
-import type { Log } from "../storage/log.js";
-import type { LogManager } from "../storage/log-manager.js";
+import type { EventFeed } from "../base/events.ts";
+import type { CallHandler, NoResponse } from "../client/peer-link.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { TopicSettings } from "../config/settings.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Api } from "../protocol/apis.ts";
+import type { Input } from "../protocol/schema.ts";
+import type { Log } from "../storage/log.ts";
+import type { LogManager } from "../storage/log-manager.ts";
 
 /** A client for requests to the active controller, such as the server's `ControllerChannel`. */
 export interface ControllerRequests {

@@ -1,6 +1,6 @@
-import { AssertionError } from "../base/assert.js";
-import type { MetadataImage } from "../metadata/image.js";
-import { savedAckAfter } from "../metadata/image-configs.js";
+import { AssertionError } from "../base/assert.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import { savedAckAfter } from "../metadata/image-configs.ts";
 
 /** The part of `Partition` that the check uses. */
 interface AcknowledgingReplica {

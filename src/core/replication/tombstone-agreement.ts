@@ -1,8 +1,8 @@
-import { type CompactionState, releasedBelow, removableBelow } from "../storage/compaction/tombstone-rules.js";
-import { ALL_RELEASED, NOTHING_RELEASED, type TombstoneAgreement } from "../storage/compaction/tombstone-waits.js";
-import type { Log } from "../storage/log.js";
-import type { FollowerPart } from "./partition-waits.js";
-import type { RemoteReplica } from "./remote-replica.js";
+import { type CompactionState, releasedBelow, removableBelow } from "../storage/compaction/tombstone-rules.ts";
+import { ALL_RELEASED, NOTHING_RELEASED, type TombstoneAgreement } from "../storage/compaction/tombstone-waits.ts";
+import type { Log } from "../storage/log.ts";
+import type { FollowerPart } from "./partition-waits.ts";
+import type { RemoteReplica } from "./remote-replica.ts";
 
 /** What a follower reports in its fetches. */
 export interface CleaningReport {

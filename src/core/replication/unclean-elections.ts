@@ -1,6 +1,6 @@
-import { RECOVERING } from "../metadata/image.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import type { Partition } from "./partition.js";
+import { RECOVERING } from "../metadata/image.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import type { Partition } from "./partition.ts";
 
 /**
  * The partitions that have had an unclean election since this broker's replica last caught up. The

@@ -1,4 +1,4 @@
-import type { KafkaPrincipal } from "./principal.js";
+import type { KafkaPrincipal } from "./principal.ts";
 
 /**
  * Authentication state of one connection: the client's principal, and the APIs that it may use now.

@@ -1,18 +1,18 @@
-import { ListenerValues } from "../config/listener-values.js";
-import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
-import { listenerMechanisms, usesSasl } from "../config/security/login-settings.js";
-import type { SaslHost } from "../config/security/mechanisms/mechanism.js";
-import { PrincipalMapping } from "../config/security/principal-mapping.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Connection, Ports } from "../ports/index.js";
-import type { TokenLogins } from "../protocol/sasl/scram-server.js";
-import { textBytes } from "../protocol/text.js";
-import type { Authentication } from "./authentication.js";
-import { certificateSubject } from "./certificate-subject.js";
-import { FixedAuthentication } from "./fixed-authentication.js";
-import { ANONYMOUS, userPrincipal } from "./principal.js";
-import { type OfferedMechanism, SaslAuthentication } from "./sasl-authentication.js";
-import type { StartupLogin } from "./startup-login.js";
+import { ListenerValues } from "../config/listener-values.ts";
+import type { ListenerConfig, NodeConfig } from "../config/node-config.ts";
+import { listenerMechanisms, usesSasl } from "../config/security/login-settings.ts";
+import type { SaslHost } from "../config/security/mechanisms/mechanism.ts";
+import { PrincipalMapping } from "../config/security/principal-mapping.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Connection, Ports } from "../ports/index.ts";
+import type { TokenLogins } from "../protocol/sasl/scram-server.ts";
+import { textBytes } from "../protocol/text.ts";
+import type { Authentication } from "./authentication.ts";
+import { certificateSubject } from "./certificate-subject.ts";
+import { FixedAuthentication } from "./fixed-authentication.ts";
+import { ANONYMOUS, userPrincipal } from "./principal.ts";
+import { type OfferedMechanism, SaslAuthentication } from "./sasl-authentication.ts";
+import type { StartupLogin } from "./startup-login.ts";
 
 /** Authenticates the clients of one listener. */
 export interface Authenticator {

@@ -1,6 +1,6 @@
-import type { Uuid } from "../base/uuid.js";
-import { ACL_WILDCARD, AclOperation, AclPattern, AclPermission } from "../metadata/acls.js";
-import type { AccessControlEntryRecord } from "../metadata/records.js";
+import type { Uuid } from "../base/uuid.ts";
+import { ACL_WILDCARD, AclOperation, AclPattern, AclPermission } from "../metadata/acls.ts";
+import type { AccessControlEntryRecord } from "../metadata/records.ts";
 
 const { all, read, write, delete: remove, alter, describe, describeConfigs, alterConfigs } = AclOperation;
 /** Bit mask of all operations that ACLs can allow. Each operation's bit is `1 << operation`. */

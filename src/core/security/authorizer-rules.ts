@@ -1,6 +1,6 @@
-import { AclOperation, AclResource } from "../metadata/acls.js";
-import type { ApiName } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
+import { AclOperation, AclResource } from "../metadata/acls.ts";
+import type { ApiName } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 
 const OPERATIONS = {
   Read: AclOperation.read,

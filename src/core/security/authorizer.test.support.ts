@@ -1,9 +1,9 @@
-import type { Acl } from "../metadata/acls.js";
-import { testUuid } from "../metadata/controller.test.support.js";
-import { MetadataDelta } from "../metadata/delta.js";
-import { DEFAULT_METADATA_VERSION, METADATA_VERSION } from "../metadata/feature-levels.js";
-import { emptyImage } from "../metadata/image.js";
-import { type AuthorizerOptions, StandardAuthorizer } from "./authorizer.js";
+import type { Acl } from "../metadata/acls.ts";
+import { testUuid } from "../metadata/controller.test.support.ts";
+import { MetadataDelta } from "../metadata/delta.ts";
+import { DEFAULT_METADATA_VERSION, METADATA_VERSION } from "../metadata/feature-levels.ts";
+import { emptyImage } from "../metadata/image.ts";
+import { type AuthorizerOptions, StandardAuthorizer } from "./authorizer.ts";
 
 /** Returns an authorizer with these ACLs. */
 export function authorizerWith(

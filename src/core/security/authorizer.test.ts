@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Acl, AclOperation, AclPattern, AclPermission, AclResource } from "../metadata/acls.js";
-import { MetadataDelta } from "../metadata/delta.js";
-import { emptyImage, type MetadataImage } from "../metadata/image.js";
-import { type AuthorizedClient, StandardAuthorizer } from "./authorizer.js";
-import { authorizerWith } from "./authorizer.test.support.js";
+import { type Acl, AclOperation, AclPattern, AclPermission, AclResource } from "../metadata/acls.ts";
+import { MetadataDelta } from "../metadata/delta.ts";
+import { emptyImage, type MetadataImage } from "../metadata/image.ts";
+import { authorizerWith } from "./authorizer.test.support.ts";
+import { type AuthorizedClient, StandardAuthorizer } from "./authorizer.ts";
 
 const { read, write, describe, alterConfigs, describeConfigs, all } = AclOperation;
 const { topic, group } = AclResource;

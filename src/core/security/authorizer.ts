@@ -1,14 +1,14 @@
-import { isInRange, parseAddressRange } from "../base/network-address.js";
-import { heapPart } from "../config/memory/budget.js";
-import type { NodeConfig } from "../config/node-config.js";
-import { parseSuperUsers } from "../config/security/super-users.js";
-import { ACL_WILDCARD } from "../metadata/acls.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { supportsHostRanges } from "../metadata/feature-levels.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
-import { type AclEntry, AclIndex, EVERY_OPERATION } from "./authorizer-index.js";
-import { type KafkaPrincipal, principalTexts } from "./principal.js";
+import { isInRange, parseAddressRange } from "../base/network-address.ts";
+import { heapPart } from "../config/memory/budget.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { parseSuperUsers } from "../config/security/super-users.ts";
+import { ACL_WILDCARD } from "../metadata/acls.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { supportsHostRanges } from "../metadata/feature-levels.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
+import { type AclEntry, AclIndex, EVERY_OPERATION } from "./authorizer-index.ts";
+import { type KafkaPrincipal, principalTexts } from "./principal.ts";
 
 const EVERY_USER = "User:*";
 /**

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { certificateSubject } from "./certificate-subject.js";
+import { certificateSubject } from "./certificate-subject.ts";
 
 /** A certificate with an unusual subject, created with OpenSSL. */
 const CERTIFICATE =

@@ -1,5 +1,5 @@
-import { readText } from "../protocol/text.js";
-import { type DerValue, decodeDerValues, objectIdText } from "./der.js";
+import { readText } from "../protocol/text.ts";
+import { type DerValue, decodeDerValues, objectIdText } from "./der.ts";
 
 /**
  * Attribute types that Java writes by name, with their object identifiers. Java writes all other

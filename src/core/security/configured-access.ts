@@ -1,10 +1,10 @@
-import type { NodeConfig } from "../config/node-config.js";
-import { jaasPropertyName } from "../config/security/jaas.js";
-import { listenerMechanisms, usesSasl } from "../config/security/login-settings.js";
-import { GROUPS_CLAIM } from "../config/security/mechanisms/oauth-settings.js";
-import { plainUsers } from "../config/security/mechanisms/passwords.js";
-import { parseSuperUsers } from "../config/security/super-users.js";
-import type { Apis, ResponseOf } from "../protocol/apis.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import { jaasPropertyName } from "../config/security/jaas.ts";
+import { listenerMechanisms, usesSasl } from "../config/security/login-settings.ts";
+import { GROUPS_CLAIM } from "../config/security/mechanisms/oauth-settings.ts";
+import { plainUsers } from "../config/security/mechanisms/passwords.ts";
+import { parseSuperUsers } from "../config/security/super-users.ts";
+import type { Apis, ResponseOf } from "../protocol/apis.ts";
 
 /** The config that lists what seed files have granted. A new node or an empty disk knows nothing of earlier starts. */
 export const SEEDED_ACCESS = "holdfast.seeded.access";

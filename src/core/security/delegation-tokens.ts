@@ -1,13 +1,13 @@
-import { toBase64 } from "../base/base64.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { DelegationTokenRecord } from "../metadata/records.js";
-import type { Ports } from "../ports/index.js";
-import { constantTimeEquals } from "../protocol/sasl/constant-time.js";
-import { deriveScramKeys, MIN_ITERATIONS, type ScramMechanism } from "../protocol/sasl/scram-mechanisms.js";
-import type { ScramCredential, TokenLogins } from "../protocol/sasl/scram-server.js";
-import { textBytes } from "../protocol/text.js";
-import type { KafkaPrincipal } from "./principal.js";
+import { toBase64 } from "../base/base64.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { DelegationTokenRecord } from "../metadata/records.ts";
+import type { Ports } from "../ports/index.ts";
+import { constantTimeEquals } from "../protocol/sasl/constant-time.ts";
+import { deriveScramKeys, MIN_ITERATIONS, type ScramMechanism } from "../protocol/sasl/scram-mechanisms.ts";
+import type { ScramCredential, TokenLogins } from "../protocol/sasl/scram-server.ts";
+import { textBytes } from "../protocol/text.ts";
+import type { KafkaPrincipal } from "./principal.ts";
 
 type TokenPorts = Pick<Ports, "clock" | "secrets">;
 

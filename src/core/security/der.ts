@@ -1,4 +1,4 @@
-import { ProtocolError } from "../protocol/protocol-error.js";
+import { ProtocolError } from "../protocol/protocol-error.ts";
 
 /** One value of an ASN.1 structure in DER. */
 export interface DerValue {

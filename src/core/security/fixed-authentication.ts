@@ -1,6 +1,6 @@
-import { ErrorCode } from "../protocol/errors.js";
-import type { AuthenticateResult, Authentication, HandshakeResult } from "./authentication.js";
-import type { KafkaPrincipal } from "./principal.js";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { AuthenticateResult, Authentication, HandshakeResult } from "./authentication.ts";
+import type { KafkaPrincipal } from "./principal.ts";
 
 const NO_TOKEN = new Uint8Array(0);
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AclOperation, AclPattern, AclPermission, AclResource } from "../metadata/acls.js";
-import { TestCluster } from "../metadata/controller.test.support.js";
-import { Apis, type ResponseOf } from "../protocol/apis.js";
-import { authorizerWith } from "./authorizer.test.support.js";
+import { AclOperation, AclPattern, AclPermission, AclResource } from "../metadata/acls.ts";
+import { TestCluster } from "../metadata/controller.test.support.ts";
+import { Apis, type ResponseOf } from "../protocol/apis.ts";
+import { authorizerWith } from "./authorizer.test.support.ts";
 
 function readOrders(host: string, permissionType: number = AclPermission.allow) {
   const resource = { resourceType: AclResource.topic, resourceName: "orders", patternType: AclPattern.literal };

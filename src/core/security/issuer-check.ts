@@ -1,6 +1,6 @@
 // A local cluster's token issuer checks a client's secret by logging in to a broker with SCRAM.
 
-import type { NodeConfig } from "../config/node-config.js";
+import type { NodeConfig } from "../config/node-config.ts";
 
 /** Client id of the issuer's logins. */
 export const ISSUER_CLIENT_ID = "holdfast-token-issuer";

@@ -1,8 +1,8 @@
 // Apache Kafka's TLS also obeys options of its JVM, which neither its config nor its metadata shows.
-import type { ConfigFiles } from "../config/config-files.js";
-import type { NodeConfig } from "../config/node-config.js";
-import { JVM_VARIABLES } from "../config/security/jaas-file.js";
-import { usesTls } from "../config/security/login-settings.js";
+import type { ConfigFiles } from "../config/config-files.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { JVM_VARIABLES } from "../config/security/jaas-file.ts";
+import { usesTls } from "../config/security/login-settings.ts";
 
 /** System properties that can restrict TLS, each with what it does and what replaces it here. */
 const RESTRICTIONS: readonly (readonly [RegExp, string])[] = [

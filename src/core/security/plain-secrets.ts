@@ -1,7 +1,7 @@
-import { writeInt32 } from "../base/bytes.js";
-import { hmacWith, sha256, sha512 } from "../base/sha2.js";
-import type { HashName, KeyDerivation, Secrets, Timers } from "../ports/index.js";
-import { textBytes } from "../protocol/text.js";
+import { writeInt32 } from "../base/bytes.ts";
+import { hmacWith, sha256, sha512 } from "../base/sha2.ts";
+import type { HashName, KeyDerivation, Secrets, Timers } from "../ports/index.ts";
+import { textBytes } from "../protocol/text.ts";
 
 /** Cryptography in plain JavaScript, for the simulator, unit tests and browsers. */
 export class PlainSecrets implements Secrets {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { NodeConfig } from "../config/node-config.js";
-import { nodeConfigFrom } from "../config/node-config-from.js";
-import { parseProperties } from "../config/properties.js";
-import { STANDARD_AUTHORIZER } from "../config/unsupported.js";
-import { emptyImage, type MetadataImage } from "../metadata/image.js";
-import { describeJvmRestrictions } from "./jvm-restrictions.js";
-import { compareProtection, compareWithSource, type RecordedProtection } from "./recorded-protection.js";
-import { encodeSourceProtection, parseSourceProtection } from "./source-protection.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import { nodeConfigFrom } from "../config/node-config-from.ts";
+import { parseProperties } from "../config/properties.ts";
+import { STANDARD_AUTHORIZER } from "../config/unsupported.ts";
+import { emptyImage, type MetadataImage } from "../metadata/image.ts";
+import { describeJvmRestrictions } from "./jvm-restrictions.ts";
+import { compareProtection, compareWithSource, type RecordedProtection } from "./recorded-protection.ts";
+import { encodeSourceProtection, parseSourceProtection } from "./source-protection.ts";
 
 /** `listeners` has entries of NAME:PROTOCOL:PORT. The one named C is the controller's. */
 function configOf(listeners: string, more = ""): NodeConfig {

@@ -1,12 +1,12 @@
 // Compares a node's config with the protection that the cluster's metadata records.
-import { counted } from "../base/text.js";
-import type { ConfigFiles } from "../config/config-files.js";
-import { environmentProperties } from "../config/environment.js";
-import { clientAuthOf, ListenerValues } from "../config/listener-values.js";
-import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.js";
-import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.js";
-import type { Endpoint } from "../metadata/image.js";
-import { describeJvmRestrictions } from "./jvm-restrictions.js";
+import { counted } from "../base/text.ts";
+import type { ConfigFiles } from "../config/config-files.ts";
+import { environmentProperties } from "../config/environment.ts";
+import { clientAuthOf, ListenerValues } from "../config/listener-values.ts";
+import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.ts";
+import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.ts";
+import type { Endpoint } from "../metadata/image.ts";
+import { describeJvmRestrictions } from "./jvm-restrictions.ts";
 
 export const ALLOW_WEAKER_ACCESS = "holdfast.allow.weaker.access";
 export const WEAKER_ACCESS_REMEDY: string = `Give the node the protection that it had, or set ${ALLOW_WEAKER_ACCESS}=true.`;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes } from "../base/bytes.js";
-import { Apis } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { textBytes } from "../protocol/text.js";
-import { FrontBench, type TestClient } from "../server/front/front.test.support.js";
-import { SaslAuthentication } from "./sasl-authentication.js";
+import { concatBytes } from "../base/bytes.ts";
+import { Apis } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { textBytes } from "../protocol/text.ts";
+import { FrontBench, type TestClient } from "../server/front/front.test.support.ts";
+import { SaslAuthentication } from "./sasl-authentication.ts";
 
 const JAAS = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const PROPERTIES = {

@@ -1,8 +1,8 @@
-import { Apis } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { SaslFailure, type SaslServer } from "../protocol/sasl/exchange.js";
-import type { AuthenticateResult, Authentication, HandshakeResult } from "./authentication.js";
-import { ANONYMOUS, type KafkaPrincipal, userPrincipal } from "./principal.js";
+import { Apis } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { SaslFailure, type SaslServer } from "../protocol/sasl/exchange.ts";
+import type { AuthenticateResult, Authentication, HandshakeResult } from "./authentication.ts";
+import { ANONYMOUS, type KafkaPrincipal, userPrincipal } from "./principal.ts";
 
 /** Timeout for authenticating on a new connection, in ms. */
 const LOGIN_TIMEOUT_MS = 10_000;

@@ -1,8 +1,8 @@
 // What a restored node remembers of its source's protection, because the restored metadata has no listeners.
-import type { NodeConfig } from "../config/node-config.js";
-import type { Endpoint } from "../metadata/image.js";
-import { OWN_FILES } from "../storage/files/own-files.js";
-import type { RecordedProtection, Registrations } from "./recorded-protection.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { Endpoint } from "../metadata/image.ts";
+import { OWN_FILES } from "../storage/files/own-files.ts";
+import type { RecordedProtection, Registrations } from "./recorded-protection.ts";
 
 export interface SourceProtection extends RecordedProtection {
   /** Whether the config with which the node was restored kept all of it. A weaker one is then a mistake. */

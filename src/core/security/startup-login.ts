@@ -1,16 +1,16 @@
-import type { NodeConfig } from "../config/node-config.js";
-import { peerLogin, usesSasl } from "../config/security/login-settings.js";
-import type { SaslHost } from "../config/security/mechanisms/mechanism.js";
-import { findMechanism } from "../config/security/mechanisms/registry.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
-import type { Ports } from "../ports/index.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import { peerLogin, usesSasl } from "../config/security/login-settings.ts";
+import type { SaslHost } from "../config/security/mechanisms/mechanism.ts";
+import { findMechanism } from "../config/security/mechanisms/registry.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
+import type { Ports } from "../ports/index.ts";
 import {
   deriveScramKeys,
   findScramMechanism,
   MIN_ITERATIONS,
   type ScramMechanism,
-} from "../protocol/sasl/scram-mechanisms.js";
+} from "../protocol/sasl/scram-mechanisms.ts";
 
 type Credential = ReturnType<SaslHost["findCredential"]>;
 

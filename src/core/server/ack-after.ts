@@ -1,12 +1,12 @@
-import type { Uuid } from "../base/uuid.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { ConfigResource, type MetadataImage } from "../metadata/image.js";
-import { ACK_AFTER, savedAckAfter } from "../metadata/image-configs.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
-import type { Ports } from "../ports/index.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import type { LogManager } from "../storage/log-manager.js";
+import type { Uuid } from "../base/uuid.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { ConfigResource, type MetadataImage } from "../metadata/image.ts";
+import { ACK_AFTER, savedAckAfter } from "../metadata/image-configs.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
+import type { Ports } from "../ports/index.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import type { LogManager } from "../storage/log-manager.ts";
 
 /**
  * Adds the setting to the first records of a cluster. The config of the first active controller

@@ -1,23 +1,23 @@
-import { assert } from "../base/assert.js";
-import { concatBytes } from "../base/bytes.js";
-import type { Uuid } from "../base/uuid.js";
-import type { HostPort } from "../config/node-config.js";
-import { bootstrapRecords } from "../metadata/bootstrap.js";
-import { unknownLevelIn } from "../metadata/feature-levels.js";
-import type { Compression, Digest, Disk, Ports } from "../ports/index.js";
-import { encode } from "../protocol/codec.js";
-import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
-import { NewerReleaseError, ProtocolError } from "../protocol/protocol-error.js";
-import { KRaftVersionRecord } from "../protocol/raft/kraft-version.js";
-import { SnapshotFooterRecord } from "../protocol/raft/snapshot-footer.js";
-import { SnapshotHeaderRecord } from "../protocol/raft/snapshot-header.js";
-import { VotersRecord } from "../protocol/raft/voters.js";
-import { BATCH_HEADER_BYTES, batchBytes, batchFlaw, computeCrc, crc, isControl } from "../protocol/records/batch.js";
-import { buildBatch, type RecordInput } from "../protocol/records/builder.js";
-import { ControlType, controlKey } from "../protocol/records/control.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import { METADATA_TOPIC, partitionDirectoryName } from "../storage/files/file-names.js";
-import { StorageError } from "../storage/storage-error.js";
+import { assert } from "../base/assert.ts";
+import { concatBytes } from "../base/bytes.ts";
+import type { Uuid } from "../base/uuid.ts";
+import type { HostPort } from "../config/node-config.ts";
+import { bootstrapRecords } from "../metadata/bootstrap.ts";
+import { unknownLevelIn } from "../metadata/feature-levels.ts";
+import type { Compression, Digest, Disk, Ports } from "../ports/index.ts";
+import { encode } from "../protocol/codec.ts";
+import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.ts";
+import { NewerReleaseError, ProtocolError } from "../protocol/protocol-error.ts";
+import { KRaftVersionRecord } from "../protocol/raft/kraft-version.ts";
+import { SnapshotFooterRecord } from "../protocol/raft/snapshot-footer.ts";
+import { SnapshotHeaderRecord } from "../protocol/raft/snapshot-header.ts";
+import { VotersRecord } from "../protocol/raft/voters.ts";
+import { BATCH_HEADER_BYTES, batchBytes, batchFlaw, computeCrc, crc, isControl } from "../protocol/records/batch.ts";
+import { buildBatch, type RecordInput } from "../protocol/records/builder.ts";
+import { ControlType, controlKey } from "../protocol/records/control.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import { METADATA_TOPIC, partitionDirectoryName } from "../storage/files/file-names.ts";
+import { StorageError } from "../storage/storage-error.ts";
 
 /**
  * Name of the bootstrap file, which `format` writes to each log directory. The first active

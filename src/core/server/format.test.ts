@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readMetaProperties } from "../storage/directories/meta-properties.js";
-import type { StorageError } from "../storage/storage-error.js";
-import { TestPorts } from "../storage/testing/ports.js";
-import { TestDisk } from "../storage/testing/test-disk.js";
-import { readBootstrap } from "./bootstrap-file.js";
-import { type FormatOptions, formatNode } from "./format.js";
+import { readMetaProperties } from "../storage/directories/meta-properties.ts";
+import type { StorageError } from "../storage/storage-error.ts";
+import { TestPorts } from "../storage/testing/ports.ts";
+import { TestDisk } from "../storage/testing/test-disk.ts";
+import { readBootstrap } from "./bootstrap-file.ts";
+import { type FormatOptions, formatNode } from "./format.ts";
 
 const CLUSTER = "4L6g3nShT-eMCtK--X86sw";
 const OPTIONS: FormatOptions = {

@@ -1,14 +1,14 @@
-import { describeDiskError } from "../base/system-error.js";
-import { randomUuid, type Uuid } from "../base/uuid.js";
-import { bootstrapRecords } from "../metadata/bootstrap.js";
-import { DEFAULT_METADATA_VERSION } from "../metadata/feature-levels.js";
-import { DiskError, type Random } from "../ports/index.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { formatDirectory, readFormat } from "../storage/directories/directory-owner.js";
-import { makeDurableDirectory } from "../storage/directories/durable-directory.js";
-import { META_PROPERTIES } from "../storage/directories/meta-properties.js";
-import { rejectUnfinishedRestore } from "../storage/directories/unfinished-restore.js";
-import { StorageError } from "../storage/storage-error.js";
+import { describeDiskError } from "../base/system-error.ts";
+import { randomUuid, type Uuid } from "../base/uuid.ts";
+import { bootstrapRecords } from "../metadata/bootstrap.ts";
+import { DEFAULT_METADATA_VERSION } from "../metadata/feature-levels.ts";
+import { DiskError, type Random } from "../ports/index.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { formatDirectory, readFormat } from "../storage/directories/directory-owner.ts";
+import { makeDurableDirectory } from "../storage/directories/durable-directory.ts";
+import { META_PROPERTIES } from "../storage/directories/meta-properties.ts";
+import { rejectUnfinishedRestore } from "../storage/directories/unfinished-restore.ts";
+import { StorageError } from "../storage/storage-error.ts";
 import {
   BOOTSTRAP_FILE,
   encodeBootstrap,
@@ -16,7 +16,7 @@ import {
   FIRST_SNAPSHOT,
   type FilePorts,
   type InitialVoter,
-} from "./bootstrap-file.js";
+} from "./bootstrap-file.ts";
 
 export interface FormatPorts extends FilePorts {
   readonly random: Random;

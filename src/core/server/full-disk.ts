@@ -1,13 +1,13 @@
-import type { NodeConfig } from "../config/node-config.js";
-import { ImageConfigs } from "../metadata/image-configs.js";
-import { DiskError, type Ports } from "../ports/index.js";
-import { NewerReleaseError } from "../protocol/protocol-error.js";
-import { knowsOfLaterRecords, readVoterFile } from "../raft/voters/voter-file.js";
-import { isFull, RoomMaker, type RoomRule } from "../storage/directories/free-space.js";
-import { readVersionStamp } from "../storage/directories/meta-properties.js";
-import type { ListedLog } from "../storage/inventory/inventory.js";
-import type { Erasure } from "../storage/retained/erasure.js";
-import { readStoredMetadata } from "./stored-metadata.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import { ImageConfigs } from "../metadata/image-configs.ts";
+import { DiskError, type Ports } from "../ports/index.ts";
+import { NewerReleaseError } from "../protocol/protocol-error.ts";
+import { knowsOfLaterRecords, readVoterFile } from "../raft/voters/voter-file.ts";
+import { isFull, RoomMaker, type RoomRule } from "../storage/directories/free-space.ts";
+import { readVersionStamp } from "../storage/directories/meta-properties.ts";
+import type { ListedLog } from "../storage/inventory/inventory.ts";
+import type { Erasure } from "../storage/retained/erasure.ts";
+import { readStoredMetadata } from "./stored-metadata.ts";
 
 /**
  * Makes room in each log directory whose disk is full. A node must write before it can run, so its

@@ -1,6 +1,6 @@
-import type { DescribedConfig } from "../config/describe.js";
-import type { LogFields, Logger, Ports } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
+import type { DescribedConfig } from "../config/describe.ts";
+import type { LogFields, Logger, Ports } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 
 /** Kafka's level names, from least to most verbose. */
 const LEVELS = ["FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"] as const;

@@ -1,8 +1,8 @@
-import type { NodeConfig } from "../config/node-config.js";
-import { DiskError, type Ports } from "../ports/index.js";
-import { readVoterFile, setVoterClaim, type VoterRecord } from "../raft/voters/voter-file.js";
-import { parsePartitionDirectoryName, setAsideName } from "../storage/files/file-names.js";
-import { markAsCopy } from "../storage/inventory/inventory-file.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import { DiskError, type Ports } from "../ports/index.ts";
+import { readVoterFile, setVoterClaim, type VoterRecord } from "../raft/voters/voter-file.ts";
+import { parsePartitionDirectoryName, setAsideName } from "../storage/files/file-names.ts";
+import { markAsCopy } from "../storage/inventory/inventory-file.ts";
 
 /**
  * Sets all logs aside if the node has led a history of its own, and has since met its real quorum. The partitions' logs

@@ -1,6 +1,6 @@
-import type { Ports, Timer, TimerTask } from "../ports/index.js";
-import type { MetadataRecordKind } from "../protocol/metadata-records.js";
-import type { CommittedRecords } from "../raft/raft-listener.js";
+import type { Ports, Timer, TimerTask } from "../ports/index.ts";
+import type { MetadataRecordKind } from "../protocol/metadata-records.ts";
+import type { CommittedRecords } from "../raft/raft-listener.ts";
 
 /** Shortest delay, in ms. Each broker adds a random part of the same length, so they disagree for a while. */
 export const METADATA_DELAY_MS = 200;

@@ -1,8 +1,8 @@
-import type { NodeConfig } from "../config/node-config.js";
-import type { MetadataLoader } from "../metadata/loader.js";
-import { snapshotRecords } from "../metadata/snapshot.js";
-import type { Ports } from "../ports/index.js";
-import type { RaftNode } from "../raft/raft-node.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { MetadataLoader } from "../metadata/loader.ts";
+import { snapshotRecords } from "../metadata/snapshot.ts";
+import type { Ports } from "../ports/index.ts";
+import type { RaftNode } from "../raft/raft-node.ts";
 
 /**
  * Decides when to write a metadata snapshot, based on the time elapsed and the bytes appended since

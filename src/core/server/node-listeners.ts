@@ -1,8 +1,8 @@
-import { hostPortText } from "../base/network-address.js";
-import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
-import type { NetworkError } from "../ports/index.js";
-import type { ListenObserver } from "./front/acceptor.js";
-import type { ListenerInfo } from "./front/request.js";
+import { hostPortText } from "../base/network-address.ts";
+import type { ListenerConfig, NodeConfig } from "../config/node-config.ts";
+import type { NetworkError } from "../ports/index.ts";
+import type { ListenObserver } from "./front/acceptor.ts";
+import type { ListenerInfo } from "./front/request.ts";
 
 export interface NodeListenersHost {
   /** Called when all listeners are bound. */

@@ -1,10 +1,10 @@
-import type { EventFeed } from "../base/events.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { AuditSink, TlsStores } from "../ports/index.js";
-import type { RequestInterceptor } from "./front/request-faults.js";
-import type { ProcessUsage } from "./health/resource-findings.js";
-import type { LogLevelName } from "./log-levels.js";
-import type { HeapMeter } from "./state/heap-gauge.js";
+import type { EventFeed } from "../base/events.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { AuditSink, TlsStores } from "../ports/index.ts";
+import type { RequestInterceptor } from "./front/request-faults.ts";
+import type { ProcessUsage } from "./health/resource-findings.ts";
+import type { LogLevelName } from "./log-levels.ts";
+import type { HeapMeter } from "./state/heap-gauge.ts";
 
 export interface NodeOptions {
   readonly config: NodeConfig;

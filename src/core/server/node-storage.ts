@@ -1,13 +1,13 @@
-import type { ConfigValues, NodeConfig } from "../config/node-config.js";
-import { topicSettings } from "../config/settings.js";
-import { MAX_LOAD_FACTOR } from "../storage/compaction/offset-map.js";
+import type { ConfigValues, NodeConfig } from "../config/node-config.ts";
+import { topicSettings } from "../config/settings.ts";
+import { MAX_LOAD_FACTOR } from "../storage/compaction/offset-map.ts";
 import {
   DEFAULT_LOG_CONFIG,
   DEFAULT_STORAGE_CONFIG,
   type DynamicStorageConfig,
   type LogConfig,
   type StorageConfig,
-} from "../storage/log-config.js";
+} from "../storage/log-config.ts";
 
 const NONE: ReadonlyMap<string, string> = new Map();
 

@@ -1,46 +1,46 @@
-import { assert } from "../base/assert.js";
-import { fatal } from "../base/containment.js";
-import { describeDiskError } from "../base/system-error.js";
-import { FORCE_CONFIGS, parseForcedConfigs } from "../config/emergency/forced-configs.js";
-import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
+import { assert } from "../base/assert.ts";
+import { fatal } from "../base/containment.ts";
+import { describeDiskError } from "../base/system-error.ts";
+import { FORCE_CONFIGS, parseForcedConfigs } from "../config/emergency/forced-configs.ts";
+import type { ListenerConfig, NodeConfig } from "../config/node-config.ts";
 import {
   describeUnappliedConfigs,
   describeUnusableStores,
   findUnappliedConfigs,
   STORED_ACCESS_REMEDY,
-} from "../config/security/stored-access.js";
-import type { GroupCoordinator } from "../groups/group-coordinator.js";
-import type { Controller } from "../metadata/controller.js";
-import { KRAFT_VERSION, unknownLevel, unsupportedFeatures } from "../metadata/feature-levels.js";
-import type { MetadataImage } from "../metadata/image.js";
-import { ImageConfigs } from "../metadata/image-configs.js";
-import { MetadataLoader } from "../metadata/loader.js";
-import { DiskError, type Ports, type TurnTask } from "../ports/index.js";
-import { NewerReleaseError } from "../protocol/protocol-error.js";
-import { OtherHistoryError } from "../raft/history-check.js";
-import type { CommittedRecords, RaftListener, RaftSnapshot } from "../raft/raft-listener.js";
-import type { RaftNode, RaftStopListener } from "../raft/raft-node.js";
-import type { Partition } from "../replication/partition.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import type { CloseCompletion, LogManager } from "../storage/log-manager.js";
-import { StorageError } from "../storage/storage-error.js";
-import type { BrokerService, BrokerServiceHost } from "./broker/broker-service.js";
-import { DirectoryFailures } from "./disks/directory-failures.js";
-import type { DiskTrouble } from "./disks/disk-watch.js";
-import { TimedDisk } from "./disks/timed-disk.js";
-import type { BrokerScope } from "./front/scope.js";
-import type { ServerMetrics } from "./front/server-metrics.js";
-import { freeFullDisks } from "./full-disk.js";
-import { FailedJobs } from "./health/failed-jobs.js";
-import type { NodeHealth } from "./health/node-health.js";
-import { LogLevels } from "./log-levels.js";
-import { setLoneHistoryAside } from "./lone-history.js";
-import { MetadataDelay } from "./metadata-delay.js";
-import { MetadataSnapshots } from "./metadata-snapshots.js";
-import { NodeListeners, type NodeListenersHost } from "./node-listeners.js";
-import type { NodeOptions, NodeState, NodeStatus } from "./node-options.js";
-import { assembleNode, type NodeParts, openLogs } from "./node-parts.js";
-import { RecentConfigs } from "./recent-configs.js";
+} from "../config/security/stored-access.ts";
+import type { GroupCoordinator } from "../groups/group-coordinator.ts";
+import type { Controller } from "../metadata/controller.ts";
+import { KRAFT_VERSION, unknownLevel, unsupportedFeatures } from "../metadata/feature-levels.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import { ImageConfigs } from "../metadata/image-configs.ts";
+import { MetadataLoader } from "../metadata/loader.ts";
+import { DiskError, type Ports, type TurnTask } from "../ports/index.ts";
+import { NewerReleaseError } from "../protocol/protocol-error.ts";
+import { OtherHistoryError } from "../raft/history-check.ts";
+import type { CommittedRecords, RaftListener, RaftSnapshot } from "../raft/raft-listener.ts";
+import type { RaftNode, RaftStopListener } from "../raft/raft-node.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import type { CloseCompletion, LogManager } from "../storage/log-manager.ts";
+import { StorageError } from "../storage/storage-error.ts";
+import type { BrokerService, BrokerServiceHost } from "./broker/broker-service.ts";
+import { DirectoryFailures } from "./disks/directory-failures.ts";
+import type { DiskTrouble } from "./disks/disk-watch.ts";
+import { TimedDisk } from "./disks/timed-disk.ts";
+import type { BrokerScope } from "./front/scope.ts";
+import type { ServerMetrics } from "./front/server-metrics.ts";
+import { freeFullDisks } from "./full-disk.ts";
+import { FailedJobs } from "./health/failed-jobs.ts";
+import type { NodeHealth } from "./health/node-health.ts";
+import { LogLevels } from "./log-levels.ts";
+import { setLoneHistoryAside } from "./lone-history.ts";
+import { MetadataDelay } from "./metadata-delay.ts";
+import { MetadataSnapshots } from "./metadata-snapshots.ts";
+import { NodeListeners, type NodeListenersHost } from "./node-listeners.ts";
+import type { NodeOptions, NodeState, NodeStatus } from "./node-options.ts";
+import { assembleNode, type NodeParts, openLogs } from "./node-parts.ts";
+import { RecentConfigs } from "./recent-configs.ts";
 
 type Phase = "new" | "started" | "leaving" | "closing" | "stopped";
 

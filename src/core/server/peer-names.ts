@@ -1,8 +1,8 @@
-import type { NodeConfig } from "../config/node-config.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import type { BrokerRegistration, ControllerRegistration, MetadataImage } from "../metadata/image.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
-import type { Ports } from "../ports/index.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import type { BrokerRegistration, ControllerRegistration, MetadataImage } from "../metadata/image.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
+import type { Ports } from "../ports/index.ts";
 
 /**
  * Looks up the name of each node that registers. The network then has an address for a first connection during an

@@ -1,7 +1,7 @@
-import { formatConfigEntry, RESOURCE_KINDS } from "../config/emergency/forced-configs.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { ConfigResource, configKey, type MetadataImage, parseConfigKey } from "../metadata/image.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
+import { formatConfigEntry, RESOURCE_KINDS } from "../config/emergency/forced-configs.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { ConfigResource, configKey, type MetadataImage, parseConfigKey } from "../metadata/image.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
 
 const MAX_RESOURCES = 10;
 const MAX_ENTRY_LENGTH = 400;

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type BrokerEvent, EventFeed } from "../base/events.js";
-import { brokerConfigOf } from "../config/testing/broker-config.js";
-import { Apis } from "../protocol/apis.js";
-import { buildBatch } from "../protocol/records/builder.js";
-import { DEFAULT_LOG_CONFIG } from "../storage/log-config.js";
-import { ascii } from "../storage/testing/batches.js";
-import { openManager, TEST_TOPIC_ID } from "../storage/testing/opened.js";
-import { FrontBench } from "./front/front.test.support.js";
-import { storageConfig } from "./node-storage.js";
-import { StorageSettings } from "./storage-settings.js";
+import { type BrokerEvent, EventFeed } from "../base/events.ts";
+import { brokerConfigOf } from "../config/testing/broker-config.ts";
+import { Apis } from "../protocol/apis.ts";
+import { buildBatch } from "../protocol/records/builder.ts";
+import { DEFAULT_LOG_CONFIG } from "../storage/log-config.ts";
+import { ascii } from "../storage/testing/batches.ts";
+import { openManager, TEST_TOPIC_ID } from "../storage/testing/opened.ts";
+import { FrontBench } from "./front/front.test.support.ts";
+import { storageConfig } from "./node-storage.ts";
+import { StorageSettings } from "./storage-settings.ts";
 
 const BROKER = 4;
 const SET = 0;

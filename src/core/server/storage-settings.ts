@@ -1,10 +1,10 @@
-import type { NodeConfig } from "../config/node-config.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { ConfigResource, configKey, type MetadataImage } from "../metadata/image.js";
-import { ImageConfigs } from "../metadata/image-configs.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
-import type { LogManager } from "../storage/log-manager.js";
-import { dynamicStorageConfig } from "./node-storage.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { ConfigResource, configKey, type MetadataImage } from "../metadata/image.ts";
+import { ImageConfigs } from "../metadata/image-configs.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
+import type { LogManager } from "../storage/log-manager.ts";
+import { dynamicStorageConfig } from "./node-storage.ts";
 
 const CLUSTER = configKey(ConfigResource.broker, "");
 

@@ -1,8 +1,8 @@
-import type { MetadataImage } from "../metadata/image.js";
-import { MetadataLoader } from "../metadata/loader.js";
-import type { Ports } from "../ports/index.js";
-import { decodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
-import { NewerReleaseError, ProtocolError } from "../protocol/protocol-error.js";
+import type { MetadataImage } from "../metadata/image.ts";
+import { MetadataLoader } from "../metadata/loader.ts";
+import type { Ports } from "../ports/index.ts";
+import { decodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.ts";
+import { NewerReleaseError, ProtocolError } from "../protocol/protocol-error.ts";
 import {
   baseOffset,
   batchBytes,
@@ -13,11 +13,11 @@ import {
   lastOffset,
   maxTimestamp,
   partitionLeaderEpoch,
-} from "../protocol/records/batch.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import { readSnapshot } from "../raft/snapshots/snapshot-reader.js";
-import { SnapshotStore } from "../raft/snapshots/snapshot-store.js";
-import { LOG_SUFFIX, METADATA_TOPIC, parseOffsetName, partitionDirectoryName } from "../storage/files/file-names.js";
+} from "../protocol/records/batch.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import { readSnapshot } from "../raft/snapshots/snapshot-reader.ts";
+import { SnapshotStore } from "../raft/snapshots/snapshot-store.ts";
+import { LOG_SUFFIX, METADATA_TOPIC, parseOffsetName, partitionDirectoryName } from "../storage/files/file-names.ts";
 
 /** The metadata in the files of a stopped node. */
 export interface StoredMetadata {

@@ -1,7 +1,7 @@
-import { rebalanceLeaders } from "../metadata/controller/elections.js";
-import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
-import type { AdoptedProducer } from "../transactions/rules.js";
-import type { HoldfastNode } from "./node.js";
+import { rebalanceLeaders } from "../metadata/controller/elections.ts";
+import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.ts";
+import type { AdoptedProducer } from "../transactions/rules.ts";
+import type { HoldfastNode } from "./node.ts";
 
 // What in-process and simulated clusters ask of their nodes. A node of `holdfast serve` needs none of it.
 

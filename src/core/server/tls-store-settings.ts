@@ -1,8 +1,8 @@
-import type { NodeConfig } from "../config/node-config.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { ConfigResource, configKey, type MetadataImage } from "../metadata/image.js";
-import type { MetadataPublisher } from "../metadata/loader.js";
-import type { Logger, TlsStores } from "../ports/index.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { ConfigResource, configKey, type MetadataImage } from "../metadata/image.ts";
+import type { MetadataPublisher } from "../metadata/loader.ts";
+import type { Logger, TlsStores } from "../ports/index.ts";
 
 /**
  * Reloads the node's key and trust stores when its own dynamic configs change. Even setting a

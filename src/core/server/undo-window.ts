@@ -1,7 +1,7 @@
-import type { NodeConfig } from "../config/node-config.js";
-import { ConfigResource } from "../metadata/image.js";
-import { UNDO_WINDOW } from "../metadata/undo-notes.js";
-import type { MetadataRecord } from "../protocol/metadata-records.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import { ConfigResource } from "../metadata/image.ts";
+import { UNDO_WINDOW } from "../metadata/undo-notes.ts";
+import type { MetadataRecord } from "../protocol/metadata-records.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,6 +1,6 @@
-import { assert } from "../base/assert.js";
-import { saturateInt16 } from "../base/bytes.js";
-import type { ShareGroupConfig } from "../groups/share/config.js";
+import { assert } from "../base/assert.ts";
+import { saturateInt16 } from "../base/bytes.ts";
+import type { ShareGroupConfig } from "../groups/share/config.ts";
 import {
   beginChange,
   type Changes,
@@ -8,8 +8,8 @@ import {
   type RecordRange,
   type RecordRanges,
   sizeOf,
-} from "./record-ranges.js";
-import { DeliveryState } from "./state-batches.js";
+} from "./record-ranges.ts";
+import { DeliveryState } from "./state-batches.ts";
 
 /** A batch that was read from the log. */
 export interface ReadBatch {

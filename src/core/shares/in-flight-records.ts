@@ -1,8 +1,8 @@
-import { saturateInt32 } from "../base/bytes.js";
-import { Rejection } from "../groups/modern/rejection.js";
-import type { ShareGroupConfig } from "../groups/share/config.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { type AcknowledgementBatch, AcknowledgeType, forEachRun } from "./acknowledgements.js";
+import { saturateInt32 } from "../base/bytes.ts";
+import { Rejection } from "../groups/modern/rejection.ts";
+import type { ShareGroupConfig } from "../groups/share/config.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { type AcknowledgementBatch, AcknowledgeType, forEachRun } from "./acknowledgements.ts";
 import {
   addChange,
   beginChange,
@@ -11,8 +11,8 @@ import {
   type RecordRange,
   RecordRanges,
   sizeOf,
-} from "./record-ranges.js";
-import { DeliveryState, isFinished, isUndeliverable, type StateBatch } from "./state-batches.js";
+} from "./record-ranges.ts";
+import { DeliveryState, isFinished, isUndeliverable, type StateBatch } from "./state-batches.ts";
 
 /**
  * The state machine of a share partition's records. Methods return the changes to store. A record is

@@ -1,13 +1,13 @@
-import { awakeMs } from "../base/awake-time.js";
-import { areCurrent, leadershipsOf } from "../coordinator/leaderships.js";
-import { GROUP_COORDINATOR, SHARE_COORDINATOR, shardIndex } from "../metadata/coordinator-types.js";
-import { NO_LEADER } from "../metadata/image.js";
-import type { Ports, Timer, TurnTask } from "../ports/index.js";
-import { Apis } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { Leadership } from "../protocol/header/request-header.js";
-import type { BrokerLinks } from "../transactions/broker-links.js";
-import type { ShareCoordinator } from "./share-coordinator.js";
+import { awakeMs } from "../base/awake-time.ts";
+import { areCurrent, leadershipsOf } from "../coordinator/leaderships.ts";
+import { GROUP_COORDINATOR, SHARE_COORDINATOR, shardIndex } from "../metadata/coordinator-types.ts";
+import { NO_LEADER } from "../metadata/image.ts";
+import type { Ports, Timer, TurnTask } from "../ports/index.ts";
+import { Apis } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Leadership } from "../protocol/header/request-header.ts";
+import type { BrokerLinks } from "../transactions/broker-links.ts";
+import type { ShareCoordinator } from "./share-coordinator.ts";
 import {
   coordinatorKey,
   failedResult,
@@ -16,7 +16,7 @@ import {
   type StateOperation,
   type StateResult,
   type StateStore,
-} from "./state-operations.js";
+} from "./state-operations.ts";
 
 /** Time after which an operation fails if no coordinator is available, in ms. Clients wait 30 s by default. */
 const GIVE_UP_MS = 15_000;

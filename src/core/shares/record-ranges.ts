@@ -1,5 +1,5 @@
-import { assert } from "../base/assert.js";
-import { DeliveryState, isFinished, isUndeliverable, type StateBatch } from "./state-batches.js";
+import { assert } from "../base/assert.ts";
+import { DeliveryState, isFinished, isUndeliverable, type StateBatch } from "./state-batches.ts";
 
 /** The stored states that one write changes. The array also identifies the write. */
 export type Changes = StateBatch[];

@@ -1,12 +1,12 @@
-import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.js";
-import type { NodeConfig } from "../config/node-config.js";
-import { resultOf } from "../coordinator/coordinator-result.js";
-import { CoordinatorRuntime } from "../coordinator/runtime.js";
-import type { HostOptions } from "../coordinator/shard-host.js";
-import { SHARE_COORDINATOR } from "../metadata/coordinator-types.js";
-import type { Ports } from "../ports/index.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import { ShareShard, type ShareShardSettings } from "./share-shard.js";
+import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { resultOf } from "../coordinator/coordinator-result.ts";
+import { CoordinatorRuntime } from "../coordinator/runtime.ts";
+import type { HostOptions } from "../coordinator/shard-host.ts";
+import { SHARE_COORDINATOR } from "../metadata/coordinator-types.ts";
+import type { Ports } from "../ports/index.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import { ShareShard, type ShareShardSettings } from "./share-shard.ts";
 import {
   coordinatorKey,
   failedResult,
@@ -14,7 +14,7 @@ import {
   type ShareKey,
   type StateOperation,
   type StateResult,
-} from "./state-operations.js";
+} from "./state-operations.ts";
 
 /**
  * The share coordinator of one broker (Kafka: ShareCoordinatorService). It stores the state of the

@@ -1,14 +1,14 @@
-import type { Uuid } from "../base/uuid.js";
-import type { Timer, TimerTask } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { MemoryWaiter } from "../replication/operations/fetch-operation.js";
-import type { WaitingFetch } from "../replication/partition-waits.js";
-import type { Log } from "../storage/log.js";
-import { sizeOf } from "./record-ranges.js";
-import type { ShareLeader } from "./share-leader.js";
-import type { SharePartition } from "./share-partition.js";
-import { ShareRead } from "./share-read.js";
-import type { ShareSession } from "./share-session.js";
+import type { Uuid } from "../base/uuid.ts";
+import type { Timer, TimerTask } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { MemoryWaiter } from "../replication/operations/fetch-operation.ts";
+import type { WaitingFetch } from "../replication/partition-waits.ts";
+import type { Log } from "../storage/log.ts";
+import { sizeOf } from "./record-ranges.ts";
+import type { ShareLeader } from "./share-leader.ts";
+import type { SharePartition } from "./share-partition.ts";
+import { ShareRead } from "./share-read.ts";
+import type { ShareSession } from "./share-session.ts";
 
 export interface ShareFetchOptions {
   readonly maxWaitMs: number;

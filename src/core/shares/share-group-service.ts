@@ -1,18 +1,18 @@
-import { type Uuid, ZERO_UUID } from "../base/uuid.js";
-import { type CoordinatorResult, EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.js";
-import type { GroupCoordinator } from "../groups/group-coordinator.js";
-import type { GroupHost } from "../groups/group-manager.js";
-import type { GroupClient, Reply } from "../groups/group-request.js";
-import { Rejection } from "../groups/modern/rejection.js";
-import { ShareGroup } from "../groups/share/group.js";
-import { heartbeatRejection } from "../groups/share/heartbeat.js";
-import { groupEpochRecord, stateTopicsRecord } from "../groups/share/records.js";
+import { type Uuid, ZERO_UUID } from "../base/uuid.ts";
+import { type CoordinatorResult, EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.ts";
+import type { GroupCoordinator } from "../groups/group-coordinator.ts";
+import type { GroupHost } from "../groups/group-manager.ts";
+import type { GroupClient, Reply } from "../groups/group-request.ts";
+import { Rejection } from "../groups/modern/rejection.ts";
+import { ShareGroup } from "../groups/share/group.ts";
+import { heartbeatRejection } from "../groups/share/heartbeat.ts";
+import { groupEpochRecord, stateTopicsRecord } from "../groups/share/records.ts";
 import {
   type HeartbeatOutcome,
   type Initialization,
   ShareGroups,
   type ShareHeartbeatResponse,
-} from "../groups/share/share-groups.js";
+} from "../groups/share/share-groups.ts";
 import {
   listedTopicIds,
   otherPartitions,
@@ -22,13 +22,13 @@ import {
   withDeleting,
   withInitialized,
   withInitializing,
-} from "../groups/share/state-topics.js";
-import type { MetadataImage, TopicsImage } from "../metadata/image.js";
-import { ErrorCode, errorMessage } from "../protocol/errors.js";
-import type { ShareGroupHeartbeatRequest } from "../protocol/messages/76-share-group-heartbeat.js";
-import type { AlterShareGroupOffsetsRequest } from "../protocol/messages/91-alter-share-group-offsets.js";
-import { gather } from "./gather.js";
-import { type StateOperation, type StateStore, UNKNOWN_OFFSET } from "./state-operations.js";
+} from "../groups/share/state-topics.ts";
+import type { MetadataImage, TopicsImage } from "../metadata/image.ts";
+import { ErrorCode, errorMessage } from "../protocol/errors.ts";
+import type { ShareGroupHeartbeatRequest } from "../protocol/messages/76-share-group-heartbeat.ts";
+import type { AlterShareGroupOffsetsRequest } from "../protocol/messages/91-alter-share-group-offsets.ts";
+import { gather } from "./gather.ts";
+import { type StateOperation, type StateStore, UNKNOWN_OFFSET } from "./state-operations.ts";
 
 export interface Outcome {
   readonly errorCode: number;

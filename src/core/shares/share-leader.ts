@@ -1,26 +1,26 @@
-import type { Uuid } from "../base/uuid.js";
-import { ENTRY_BYTES, type Tally } from "../config/memory/state-kinds.js";
-import type { NodeConfig } from "../config/node-config.js";
-import { GroupConfigs } from "../groups/group-configs.js";
-import { Rejection } from "../groups/modern/rejection.js";
-import { type ShareGroupConfig, shareGroupConfig } from "../groups/share/config.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import { ErrorCode, errorMessage } from "../protocol/errors.js";
-import type { Partition } from "../replication/partition.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import { type AcknowledgementBatch, AcknowledgeType } from "./acknowledgements.js";
-import type { DeadLetters } from "./dead-letters/dead-letters.js";
-import type { RecordRange } from "./record-ranges.js";
+import type { Uuid } from "../base/uuid.ts";
+import { ENTRY_BYTES, type Tally } from "../config/memory/state-kinds.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { GroupConfigs } from "../groups/group-configs.ts";
+import { Rejection } from "../groups/modern/rejection.ts";
+import { type ShareGroupConfig, shareGroupConfig } from "../groups/share/config.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import { ErrorCode, errorMessage } from "../protocol/errors.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import { type AcknowledgementBatch, AcknowledgeType } from "./acknowledgements.ts";
+import type { DeadLetters } from "./dead-letters/dead-letters.ts";
+import type { RecordRange } from "./record-ranges.ts";
 import {
   NOT_ACQUIRED,
   type OnAcknowledged,
   SharePartition,
   type SharePartitionContext,
   type ShareStats,
-} from "./share-partition.js";
-import { CLOSE_EPOCH, ShareSession } from "./share-session.js";
-import type { StateStore } from "./state-operations.js";
+} from "./share-partition.ts";
+import { CLOSE_EPOCH, ShareSession } from "./share-session.ts";
+import type { StateStore } from "./state-operations.ts";
 
 interface LeaderParts {
   readonly ports: Ports;

@@ -1,14 +1,14 @@
-import { ZERO_UUID } from "../base/uuid.js";
-import { NO_LEADER } from "../metadata/image.js";
-import { Apis } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { DescribeShareGroupOffsetsResponse } from "../protocol/messages/90-describe-share-group-offsets.js";
-import type { Input } from "../protocol/schema.js";
-import { OffsetSpec } from "../replication/operations/list-offsets.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import type { BrokerLinks } from "../transactions/broker-links.js";
-import { gather } from "./gather.js";
-import { NO_STATE_RESULT, type StateResult, type StateStore } from "./state-operations.js";
+import { ZERO_UUID } from "../base/uuid.ts";
+import { NO_LEADER } from "../metadata/image.ts";
+import { Apis } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { DescribeShareGroupOffsetsResponse } from "../protocol/messages/90-describe-share-group-offsets.ts";
+import type { Input } from "../protocol/schema.ts";
+import { OffsetSpec } from "../replication/operations/list-offsets.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import type { BrokerLinks } from "../transactions/broker-links.ts";
+import { gather } from "./gather.ts";
+import { NO_STATE_RESULT, type StateResult, type StateStore } from "./state-operations.ts";
 
 type DescribedGroup = NonNullable<Input<typeof DescribeShareGroupOffsetsResponse>["groups"]>[number];
 export type DescribedTopic = NonNullable<DescribedGroup["topics"]>[number];

@@ -1,25 +1,25 @@
-import { contain } from "../base/containment.js";
-import { Rejection } from "../groups/modern/rejection.js";
-import type { ShareGroupConfig } from "../groups/share/config.js";
-import type { Ports, Timer, TimerTask } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { ListOffsetsQuery, OffsetSpec } from "../replication/operations/list-offsets.js";
-import type { Partition } from "../replication/partition.js";
-import type { WaitingFetch } from "../replication/partition-waits.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import { type AcknowledgementBatch, forEachRun, rejects } from "./acknowledgements.js";
-import { type AcquiredRecords, Acquisition, type Demand, type ReadBatch } from "./acquisition.js";
-import type { DeadLetters } from "./dead-letters/dead-letters.js";
-import { InFlightRecords } from "./in-flight-records.js";
-import { type Changes, sizeOf } from "./record-ranges.js";
-import { DeliveryState, mergeBatches, type StateBatch } from "./state-batches.js";
+import { contain } from "../base/containment.ts";
+import { Rejection } from "../groups/modern/rejection.ts";
+import type { ShareGroupConfig } from "../groups/share/config.ts";
+import type { Ports, Timer, TimerTask } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { ListOffsetsQuery, OffsetSpec } from "../replication/operations/list-offsets.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { WaitingFetch } from "../replication/partition-waits.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import { type AcknowledgementBatch, forEachRun, rejects } from "./acknowledgements.ts";
+import { type AcquiredRecords, Acquisition, type Demand, type ReadBatch } from "./acquisition.ts";
+import type { DeadLetters } from "./dead-letters/dead-letters.ts";
+import { InFlightRecords } from "./in-flight-records.ts";
+import { type Changes, sizeOf } from "./record-ranges.ts";
+import { DeliveryState, mergeBatches, type StateBatch } from "./state-batches.ts";
 import {
   coordinatorKey,
   type ShareKey,
   type StateResult,
   type StateStore,
   UNKNOWN_OFFSET,
-} from "./state-operations.js";
+} from "./state-operations.ts";
 
 /** First version of ListOffsets that may return OFFSET_NOT_AVAILABLE. */
 const LIST_OFFSETS_VERSION = 5;

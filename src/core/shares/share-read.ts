@@ -1,13 +1,13 @@
-import { AbortedBatches } from "../client/aborted-batches.js";
-import type { Compression } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { baseOffset, batchBytes, lastOffset } from "../protocol/records/batch.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import type { Log } from "../storage/log.js";
-import { LogRead } from "../storage/log-read.js";
-import type { AcquiredRecords, ReadBatch } from "./acquisition.js";
-import type { SharePartition } from "./share-partition.js";
-import type { SessionPartition } from "./share-session.js";
+import { AbortedBatches } from "../client/aborted-batches.ts";
+import type { Compression } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { baseOffset, batchBytes, lastOffset } from "../protocol/records/batch.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import type { Log } from "../storage/log.ts";
+import { LogRead } from "../storage/log-read.ts";
+import type { AcquiredRecords, ReadBatch } from "./acquisition.ts";
+import type { SharePartition } from "./share-partition.ts";
+import type { SessionPartition } from "./share-session.ts";
 
 /** A batch, and its place in the chunks of a read. */
 interface LocatedBatch extends ReadBatch {

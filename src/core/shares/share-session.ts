@@ -1,5 +1,5 @@
-import type { Uuid } from "../base/uuid.js";
-import { ENTRY_BYTES, textSize } from "../config/memory/state-kinds.js";
+import type { Uuid } from "../base/uuid.ts";
+import { ENTRY_BYTES, textSize } from "../config/memory/state-kinds.ts";
 
 /** Session epochs that open and close a share session. */
 export const OPEN_EPOCH = 0;

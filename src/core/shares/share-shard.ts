@@ -1,17 +1,17 @@
-import { isRoundedInt64 } from "../base/bytes.js";
+import { isRoundedInt64 } from "../base/bytes.ts";
 import {
   type CoordinatorRecord,
   type CoordinatorResult,
   record,
   resultOf,
   tombstone,
-} from "../coordinator/coordinator-result.js";
-import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { ShareRecords } from "../protocol/share-records.js";
-import { countFinished, mergeBatches, type StateBatch } from "./state-batches.js";
+} from "../coordinator/coordinator-result.ts";
+import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { ShareRecords } from "../protocol/share-records.ts";
+import { countFinished, mergeBatches, type StateBatch } from "./state-batches.ts";
 import {
   coordinatorKey,
   failedResult,
@@ -20,7 +20,7 @@ import {
   type StateOperation,
   type StateResult,
   UNKNOWN_OFFSET,
-} from "./state-operations.js";
+} from "./state-operations.ts";
 
 const { ShareSnapshot, ShareUpdate } = ShareRecords;
 const RECORD_VERSION = 0;

@@ -1,20 +1,20 @@
-import type { NodeConfig } from "../config/node-config.js";
-import type { Coordinator } from "../coordinator/coordinator.js";
-import type { GroupCoordinator } from "../groups/group-coordinator.js";
-import { SHARE_COORDINATOR } from "../metadata/coordinator-types.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { SHARE_VERSION } from "../metadata/feature-levels.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import { BrokerLinks } from "../transactions/broker-links.js";
-import { DeadLetters } from "./dead-letters/dead-letters.js";
-import { type CreateTopic, DeadLetterTopics } from "./dead-letters/topics.js";
-import { Persister } from "./persister.js";
-import { ShareCoordinator } from "./share-coordinator.js";
-import { ShareGroupService } from "./share-group-service.js";
-import { ShareLeader } from "./share-leader.js";
-import { ShareOffsets } from "./share-offsets.js";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { Coordinator } from "../coordinator/coordinator.ts";
+import type { GroupCoordinator } from "../groups/group-coordinator.ts";
+import { SHARE_COORDINATOR } from "../metadata/coordinator-types.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { SHARE_VERSION } from "../metadata/feature-levels.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import { BrokerLinks } from "../transactions/broker-links.ts";
+import { DeadLetters } from "./dead-letters/dead-letters.ts";
+import { type CreateTopic, DeadLetterTopics } from "./dead-letters/topics.ts";
+import { Persister } from "./persister.ts";
+import { ShareCoordinator } from "./share-coordinator.ts";
+import { ShareGroupService } from "./share-group-service.ts";
+import { ShareLeader } from "./share-leader.ts";
+import { ShareOffsets } from "./share-offsets.ts";
 
 /**
  * A broker's parts for share groups (KIP-932): the share coordinator, the share partitions that the

@@ -1,4 +1,4 @@
-import { saturateInt32 } from "../base/bytes.js";
+import { saturateInt32 } from "../base/bytes.ts";
 
 /** States of a record in a share partition. `acquired` is never stored. An `archiving` record waits for its dead letter. */
 export const DeliveryState = { available: 0, acquired: 1, acknowledged: 2, archiving: 3, archived: 4 } as const;

@@ -1,5 +1,5 @@
-import type { Uuid } from "../base/uuid.js";
-import type { StateBatch } from "./state-batches.js";
+import type { Uuid } from "../base/uuid.ts";
+import type { StateBatch } from "./state-batches.ts";
 
 /** Start offset of a share partition whose first fetch has yet to choose one. */
 export const UNKNOWN_OFFSET = -1;

@@ -1,4 +1,4 @@
-import type { RecordError } from "../protocol/records/validate.js";
+import type { RecordError } from "../protocol/records/validate.ts";
 
 /** The result of an append. Each log reuses one object, so copy any fields that you need later. */
 export class AppendResult {

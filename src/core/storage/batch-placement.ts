@@ -1,8 +1,8 @@
-import { baseOffset, lastOffset, partitionLeaderEpoch } from "../protocol/records/batch.js";
-import { type Flaw, FOREIGN_FILE, wrongEpoch, wrongOffset } from "./flaw.js";
-import type { LeaderEpochs } from "./leader-epochs.js";
-import type { LogOffsets } from "./log-offsets.js";
-import type { Segment } from "./segment.js";
+import { baseOffset, lastOffset, partitionLeaderEpoch } from "../protocol/records/batch.ts";
+import { type Flaw, FOREIGN_FILE, wrongEpoch, wrongOffset } from "./flaw.ts";
+import type { LeaderEpochs } from "./leader-epochs.ts";
+import type { LogOffsets } from "./log-offsets.ts";
+import type { Segment } from "./segment.ts";
 
 /** The part of `Log` that says where its batches belong. */
 export interface PlacementOwner {

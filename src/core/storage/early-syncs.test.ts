@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildBatch } from "../protocol/records/builder.js";
-import type { Log } from "./log.js";
-import { openLog } from "./testing/opened.js";
-import type { TestPorts } from "./testing/ports.js";
+import { buildBatch } from "../protocol/records/builder.ts";
+import type { Log } from "./log.ts";
+import { openLog } from "./testing/opened.ts";
+import type { TestPorts } from "./testing/ports.ts";
 
 const VALUE = new Uint8Array(600);
 

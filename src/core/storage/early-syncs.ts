@@ -1,4 +1,4 @@
-import type { Clock } from "../ports/index.js";
+import type { Clock } from "../ports/index.ts";
 
 /**
  * Background syncs take at most 1/`SHARE` of the time, because a slow disk has other work to do.

@@ -1,11 +1,11 @@
-import type { DiskCompletion, DiskError } from "../ports/index.js";
-import { removeFile } from "./deletion/files.js";
-import { encodePartitionMetadata } from "./directories/meta-properties.js";
-import { PARTITION_METADATA, TRUNCATION_FILE } from "./files/file-names.js";
-import { claimFolder } from "./inventory/folder-owner.js";
-import type { LocalLog } from "./local-log.js";
-import type { LogWriter } from "./log-writer.js";
-import type { Segment } from "./segment.js";
+import type { DiskCompletion, DiskError } from "../ports/index.ts";
+import { removeFile } from "./deletion/files.ts";
+import { encodePartitionMetadata } from "./directories/meta-properties.ts";
+import { PARTITION_METADATA, TRUNCATION_FILE } from "./files/file-names.ts";
+import { claimFolder } from "./inventory/folder-owner.ts";
+import type { LocalLog } from "./local-log.ts";
+import type { LogWriter } from "./log-writer.ts";
+import type { Segment } from "./segment.ts";
 
 /** The part of `Log` that the syncs before its first write use. */
 export interface FirstSyncOwner extends LocalLog {

@@ -1,4 +1,4 @@
-import type { Segment } from "./segment.js";
+import type { Segment } from "./segment.ts";
 
 /** Offsets `[from, to)` of a log whose records are damaged or missing on this replica. */
 export interface LogHole {

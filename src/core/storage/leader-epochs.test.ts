@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LeaderEpochs } from "./leader-epochs.js";
+import { LeaderEpochs } from "./leader-epochs.ts";
 
 function epochsFrom(...entries: [number, number][]): LeaderEpochs {
   const list = new LeaderEpochs();

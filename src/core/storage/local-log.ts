@@ -1,7 +1,7 @@
-import type { DiskError } from "../ports/index.js";
-import type { LogFolder } from "./log-context.js";
-import type { LogOffsets } from "./log-offsets.js";
-import type { LogSegments } from "./log-segments.js";
+import type { DiskError } from "../ports/index.ts";
+import type { LogFolder } from "./log-context.ts";
+import type { LogOffsets } from "./log-offsets.ts";
+import type { LogSegments } from "./log-segments.ts";
 
 /**
  * The part of `Log` that any work on its files needs: the segments on this disk, how far they

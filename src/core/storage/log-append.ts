@@ -1,7 +1,7 @@
-import { assert } from "../base/assert.js";
-import { fatal, workOn } from "../base/containment.js";
-import { DiskError } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
+import { assert } from "../base/assert.ts";
+import { fatal, workOn } from "../base/containment.ts";
+import { DiskError } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 import {
   baseOffset,
   batchBytes,
@@ -16,14 +16,14 @@ import {
   recordCount,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../protocol/records/batch.js";
-import type { CheckedBatch } from "../protocol/records/validate.js";
-import type { AppendResult } from "./append-result.js";
-import type { Log } from "./log.js";
-import { TailEntry } from "./memory-tail.js";
-import type { BatchGuard } from "./producers/verification-guard.js";
-import { MAX_RELATIVE_OFFSET } from "./segment.js";
-import { rollLog } from "./segment-lifecycle.js";
+} from "../protocol/records/batch.ts";
+import type { CheckedBatch } from "../protocol/records/validate.ts";
+import type { AppendResult } from "./append-result.ts";
+import type { Log } from "./log.ts";
+import { TailEntry } from "./memory-tail.ts";
+import type { BatchGuard } from "./producers/verification-guard.ts";
+import { MAX_RELATIVE_OFFSET } from "./segment.ts";
+import { rollLog } from "./segment-lifecycle.ts";
 
 /**
  * Source of a batch that the leader appends. Only batches from clients are fully validated (Kafka:

@@ -1,5 +1,5 @@
-import { DEFAULT_LOG_CONFIG, type LogConfig } from "../config/settings.js";
-import { MAX_DECOMPRESSED_BYTES } from "../protocol/records/compression.js";
+import { DEFAULT_LOG_CONFIG, type LogConfig } from "../config/settings.ts";
+import { MAX_DECOMPRESSED_BYTES } from "../protocol/records/compression.ts";
 
 export { DEFAULT_LOG_CONFIG, type LogConfig };
 

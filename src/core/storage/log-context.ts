@@ -1,23 +1,23 @@
-import type { EventFeed } from "../base/events.js";
-import type { Uuid } from "../base/uuid.js";
-import type { DiskError, Ports } from "../ports/index.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import { BatchValidator } from "../protocol/records/validate.js";
-import { RepairStats } from "./damage/repair-stats.js";
-import { ownRetention, type RetentionSource } from "./deletion/retention-limits.js";
-import { DiskReserve, type ReserveOwner } from "./directories/disk-reserve.js";
-import { NewFolders } from "./directories/new-folders.js";
-import { WriteTurns } from "./directories/write-turns.js";
-import { EarlySyncs } from "./early-syncs.js";
-import { FilePool } from "./files/file-pool.js";
-import { ReadBuffers } from "./files/read-buffers.js";
-import { IndexPages } from "./indexes/index-pages.js";
-import { JobQueue } from "./jobs/job-queue.js";
-import type { Journal } from "./journal/journal.js";
-import { KeptData } from "./kept/kept-data.js";
-import type { StorageConfig } from "./log-config.js";
-import { MemoryTail } from "./memory-tail.js";
-import { RetainedCopies } from "./retained/retained-copies.js";
+import type { EventFeed } from "../base/events.ts";
+import type { Uuid } from "../base/uuid.ts";
+import type { DiskError, Ports } from "../ports/index.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import { BatchValidator } from "../protocol/records/validate.ts";
+import { RepairStats } from "./damage/repair-stats.ts";
+import { ownRetention, type RetentionSource } from "./deletion/retention-limits.ts";
+import { DiskReserve, type ReserveOwner } from "./directories/disk-reserve.ts";
+import { NewFolders } from "./directories/new-folders.ts";
+import { WriteTurns } from "./directories/write-turns.ts";
+import { EarlySyncs } from "./early-syncs.ts";
+import { FilePool } from "./files/file-pool.ts";
+import { ReadBuffers } from "./files/read-buffers.ts";
+import { IndexPages } from "./indexes/index-pages.ts";
+import { JobQueue } from "./jobs/job-queue.ts";
+import type { Journal } from "./journal/journal.ts";
+import { KeptData } from "./kept/kept-data.ts";
+import type { StorageConfig } from "./log-config.ts";
+import { MemoryTail } from "./memory-tail.ts";
+import { RetainedCopies } from "./retained/retained-copies.ts";
 
 /** Objects that all logs of a process share. */
 export class LogContext {

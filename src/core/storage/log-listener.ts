@@ -1,5 +1,5 @@
-import type { DiskError } from "../ports/index.js";
-import type { TombstoneAgreement } from "./compaction/tombstone-waits.js";
+import type { DiskError } from "../ports/index.ts";
+import type { TombstoneAgreement } from "./compaction/tombstone-waits.ts";
 
 /**
  * A listener for the events of a log, implemented by a partition or by Raft. Unless stated

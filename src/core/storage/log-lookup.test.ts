@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../protocol/errors.js";
-import type { Log } from "./log.js";
-import { OffsetLookup } from "./log-read.js";
-import { batchOf } from "./testing/batches.js";
-import { openLog } from "./testing/opened.js";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Log } from "./log.ts";
+import { OffsetLookup } from "./log-read.ts";
+import { batchOf } from "./testing/batches.ts";
+import { openLog } from "./testing/opened.ts";
 
 const BASE = 1_700_000_000_000;
 /** Number of records that makes a batch large enough for the worker thread. */

@@ -1,13 +1,13 @@
-import { contain, workOn } from "../base/containment.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { batchBytes, clampTimestamp, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
-import { estimateBatchLoad } from "../protocol/records/batch-load.js";
-import type { JobListener } from "./jobs/job-queue.js";
-import { type FoundRecord, findByTimestamp, type SearchResult, searchBatch } from "./jobs/search-batch.js";
-import type { LeaderEpochs } from "./leader-epochs.js";
-import type { LocalLog } from "./local-log.js";
-import { LogRead, type OffsetLookup } from "./log-read.js";
-import type { Segment } from "./segment.js";
+import { contain, workOn } from "../base/containment.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { batchBytes, clampTimestamp, lastOffset, maxTimestamp } from "../protocol/records/batch.ts";
+import { estimateBatchLoad } from "../protocol/records/batch-load.ts";
+import type { JobListener } from "./jobs/job-queue.ts";
+import { type FoundRecord, findByTimestamp, type SearchResult, searchBatch } from "./jobs/search-batch.ts";
+import type { LeaderEpochs } from "./leader-epochs.ts";
+import type { LocalLog } from "./local-log.ts";
+import { LogRead, type OffsetLookup } from "./log-read.ts";
+import type { Segment } from "./segment.ts";
 
 /** The part of `Log` that lookups use. */
 export interface LookupOwner extends LocalLog {

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DiskError } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { asciiBytes, asciiText } from "./files/checkpoint-file.js";
-import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG, type StorageConfig } from "./log-config.js";
-import { LogManager } from "./log-manager.js";
-import { OffsetLookup } from "./log-read.js";
-import { StorageError, type StorageErrorCode } from "./storage-error.js";
-import { batchOf, offsetsOf, readNow } from "./testing/batches.js";
-import { appendTexts, closeCleanly, openLog, openManager, reopenAfterCrash, TEST_TOPIC_ID } from "./testing/opened.js";
-import { TestPorts } from "./testing/ports.js";
+import { DiskError } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { asciiBytes, asciiText } from "./files/checkpoint-file.ts";
+import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG, type StorageConfig } from "./log-config.ts";
+import { LogManager } from "./log-manager.ts";
+import { OffsetLookup } from "./log-read.ts";
+import { StorageError, type StorageErrorCode } from "./storage-error.ts";
+import { batchOf, offsetsOf, readNow } from "./testing/batches.ts";
+import { appendTexts, closeCleanly, openLog, openManager, reopenAfterCrash, TEST_TOPIC_ID } from "./testing/opened.ts";
+import { TestPorts } from "./testing/ports.ts";
 
 function readTextFile(ports: TestPorts, path: string): string {
   return asciiText(ports.disk.readFile(path));

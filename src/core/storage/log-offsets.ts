@@ -1,5 +1,5 @@
-import { LogGaps } from "./compaction/log-gaps.js";
-import type { CompactionState } from "./compaction/tombstone-rules.js";
+import { LogGaps } from "./compaction/log-gaps.ts";
+import type { CompactionState } from "./compaction/tombstone-rules.ts";
 
 /**
  * The offsets of a log. They are ordered: `logStartOffset` ≤ `highWatermark` ≤ `appendEndOffset`,

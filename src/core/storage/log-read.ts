@@ -1,5 +1,5 @@
-import type { Loan } from "./files/slabs.js";
-import type { QueuedJob } from "./jobs/job-queue.js";
+import type { Loan } from "./files/slabs.ts";
+import type { QueuedJob } from "./jobs/job-queue.ts";
 
 const NO_LOANS: Loan[] = [];
 

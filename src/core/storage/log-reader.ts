@@ -1,7 +1,7 @@
-import { contain, workOn } from "../base/containment.js";
-import type { DiskReadCompletion } from "../ports/index.js";
-import { DiskError } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
+import { contain, workOn } from "../base/containment.ts";
+import type { DiskReadCompletion } from "../ports/index.ts";
+import { DiskError } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -10,15 +10,15 @@ import {
   computeCrc,
   crc,
   lastOffset,
-} from "../protocol/records/batch.js";
-import { BatchPlacement, type PlacementOwner } from "./batch-placement.js";
-import type { ReadBuffer } from "./files/read-buffers.js";
-import type { Holes } from "./holes.js";
-import type { LocalLog } from "./local-log.js";
-import type { LogRead } from "./log-read.js";
-import type { LogTail, TailEntry } from "./memory-tail.js";
-import type { RemoteLog } from "./remote-log.js";
-import type { Segment } from "./segment.js";
+} from "../protocol/records/batch.ts";
+import { BatchPlacement, type PlacementOwner } from "./batch-placement.ts";
+import type { ReadBuffer } from "./files/read-buffers.ts";
+import type { Holes } from "./holes.ts";
+import type { LocalLog } from "./local-log.ts";
+import type { LogRead } from "./log-read.ts";
+import type { LogTail, TailEntry } from "./memory-tail.ts";
+import type { RemoteLog } from "./remote-log.ts";
+import type { Segment } from "./segment.ts";
 
 /**
  * Number of extra bytes to read if the exact start position is unknown, because an index entry may

@@ -1,6 +1,6 @@
-import { BATCH_HEADER_BYTES, batchBytes, batchFlaw } from "../protocol/records/batch.js";
-import type { LogContext } from "./log-context.js";
-import type { Segment } from "./segment.js";
+import { BATCH_HEADER_BYTES, batchBytes, batchFlaw } from "../protocol/records/batch.ts";
+import type { LogContext } from "./log-context.ts";
+import type { Segment } from "./segment.ts";
 
 const SCAN_BYTES = 1048576;
 

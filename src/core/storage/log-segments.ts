@@ -1,6 +1,6 @@
-import type { LogOffsets } from "./log-offsets.js";
-import type { AbortedTransaction } from "./log-read.js";
-import type { Segment } from "./segment.js";
+import type { LogOffsets } from "./log-offsets.ts";
+import type { AbortedTransaction } from "./log-read.ts";
+import type { Segment } from "./segment.ts";
 
 /**
  * The segments of a log on this disk, ordered by base offset (Kafka: LogSegments). A loaded log has

@@ -1,11 +1,11 @@
-import { assert } from "../base/assert.js";
-import { type DiskCompletion, DiskError } from "../ports/index.js";
-import { PooledFile } from "./files/file-pool.js";
-import type { LogSlots } from "./inventory/written-ends.js";
-import type { LocalLog } from "./local-log.js";
-import type { LogContext } from "./log-context.js";
-import type { ProducerSnapshots } from "./producers/producer-snapshots.js";
-import type { Segment } from "./segment.js";
+import { assert } from "../base/assert.ts";
+import { type DiskCompletion, DiskError } from "../ports/index.ts";
+import { PooledFile } from "./files/file-pool.ts";
+import type { LogSlots } from "./inventory/written-ends.ts";
+import type { LocalLog } from "./local-log.ts";
+import type { LogContext } from "./log-context.ts";
+import type { ProducerSnapshots } from "./producers/producer-snapshots.ts";
+import type { Segment } from "./segment.ts";
 
 /** The part of `Log` that the syncer uses. */
 export interface SyncerOwner extends LocalLog {

@@ -1,18 +1,18 @@
-import { assert } from "../base/assert.js";
-import { TaskRunner } from "../base/tasks.js";
-import { type DiskCompletion, DiskError } from "../ports/index.js";
-import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
-import { removeFile } from "./deletion/files.js";
-import type { DeletionReason } from "./deletion/records.js";
-import { removeDamageFile } from "./files/damage-file.js";
-import { METADATA_TOPIC, TRUNCATION_FILE } from "./files/file-names.js";
-import { rebuildProducers, visitBatches } from "./loading/log-replay.js";
-import type { Log } from "./log.js";
-import { SegmentScan } from "./log-scan.js";
-import { type Cause, CUT_TAIL } from "./retained/copy-folders.js";
-import { SetAsideFolder } from "./retained/set-aside-folder.js";
-import { findBatch, type Segment } from "./segment.js";
-import { discardSegments, retireSegments } from "./segment-lifecycle.js";
+import { assert } from "../base/assert.ts";
+import { TaskRunner } from "../base/tasks.ts";
+import { type DiskCompletion, DiskError } from "../ports/index.ts";
+import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.ts";
+import { removeFile } from "./deletion/files.ts";
+import type { DeletionReason } from "./deletion/records.ts";
+import { removeDamageFile } from "./files/damage-file.ts";
+import { METADATA_TOPIC, TRUNCATION_FILE } from "./files/file-names.ts";
+import { rebuildProducers, visitBatches } from "./loading/log-replay.ts";
+import type { Log } from "./log.ts";
+import { SegmentScan } from "./log-scan.ts";
+import { type Cause, CUT_TAIL } from "./retained/copy-folders.ts";
+import { SetAsideFolder } from "./retained/set-aside-folder.ts";
+import { findBatch, type Segment } from "./segment.ts";
+import { discardSegments, retireSegments } from "./segment-lifecycle.ts";
 
 /**
  * Removes all records at or above `offset`. If `offset` is within a batch, the whole batch is

@@ -1,11 +1,11 @@
-import { type DiskCompletion, DiskError, type TurnTask } from "../ports/index.js";
-import { TRUNCATION_FILE } from "./files/file-names.js";
-import type { LogSlots } from "./inventory/written-ends.js";
-import { type JournalUser, JournalWriter } from "./journal/journal-writer.js";
-import type { LogContext } from "./log-context.js";
-import type { LogSyncer } from "./log-syncer.js";
-import type { TailEntry } from "./memory-tail.js";
-import type { Segment } from "./segment.js";
+import { type DiskCompletion, DiskError, type TurnTask } from "../ports/index.ts";
+import { TRUNCATION_FILE } from "./files/file-names.ts";
+import type { LogSlots } from "./inventory/written-ends.ts";
+import { type JournalUser, JournalWriter } from "./journal/journal-writer.ts";
+import type { LogContext } from "./log-context.ts";
+import type { LogSyncer } from "./log-syncer.ts";
+import type { TailEntry } from "./memory-tail.ts";
+import type { Segment } from "./segment.ts";
 
 /** The part of `Log` that the writer uses. */
 export interface WriterOwner extends JournalUser {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../protocol/errors.js";
-import type { Log } from "./log.js";
-import type { LogListener } from "./log-listener.js";
-import { batchOf, batchOfBytes, offsetsOf, readNow, TestRead } from "./testing/batches.js";
-import { appendTexts, closeCleanly, openLog, reopenAfterCrash } from "./testing/opened.js";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Log } from "./log.ts";
+import type { LogListener } from "./log-listener.ts";
+import { batchOf, batchOfBytes, offsetsOf, readNow, TestRead } from "./testing/batches.ts";
+import { appendTexts, closeCleanly, openLog, reopenAfterCrash } from "./testing/opened.ts";
 
 test("appended records are readable immediately and written at the end of the turn", () => {
   const { ports, log } = openLog();

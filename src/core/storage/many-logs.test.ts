@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readInventory } from "./inventory/inventory-file.js";
-import { DEFAULT_LOG_CONFIG } from "./log-config.js";
-import { batchOf } from "./testing/batches.js";
-import { appendTexts, closeCleanly, openLog, openManager, reopenAfterCrash, TEST_TOPIC_ID } from "./testing/opened.js";
-import { TestPorts } from "./testing/ports.js";
+import { readInventory } from "./inventory/inventory-file.ts";
+import { DEFAULT_LOG_CONFIG } from "./log-config.ts";
+import { batchOf } from "./testing/batches.ts";
+import { appendTexts, closeCleanly, openLog, openManager, reopenAfterCrash, TEST_TOPIC_ID } from "./testing/opened.ts";
+import { TestPorts } from "./testing/ports.ts";
 
 function manyLogs(count: number) {
   const ports = new TestPorts();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryTail, TailEntry } from "./memory-tail.js";
-import { offsetsOf, readNow } from "./testing/batches.js";
-import { appendTexts, openLog, TEST_TOPIC_ID } from "./testing/opened.js";
+import { MemoryTail, TailEntry } from "./memory-tail.ts";
+import { offsetsOf, readNow } from "./testing/batches.ts";
+import { appendTexts, openLog, TEST_TOPIC_ID } from "./testing/opened.ts";
 
 const { log } = openLog();
 

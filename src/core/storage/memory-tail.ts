@@ -1,6 +1,6 @@
-import type { DiskError, Ports } from "../ports/index.js";
-import { type Slab, Slabs } from "./files/slabs.js";
-import type { Segment } from "./segment.js";
+import type { DiskError, Ports } from "../ports/index.ts";
+import { type Slab, Slabs } from "./files/slabs.ts";
+import type { Segment } from "./segment.ts";
 
 /** The part of `Log` that `MemoryTail` uses. */
 export interface TailOwner {

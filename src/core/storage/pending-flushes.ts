@@ -1,5 +1,5 @@
-import type { DiskError, TurnTask } from "../ports/index.js";
-import type { LocalLog } from "./local-log.js";
+import type { DiskError, TurnTask } from "../ports/index.ts";
+import type { LocalLog } from "./local-log.ts";
 
 export interface LogCompletion {
   onLogDone(error: DiskError | null): void;

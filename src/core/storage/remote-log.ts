@@ -1,4 +1,4 @@
-import type { LogRead, OffsetLookup } from "./log-read.js";
+import type { LogRead, OffsetLookup } from "./log-read.ts";
 
 /** The part of a remote segment that belongs to the log. */
 export interface RemoteExtent {

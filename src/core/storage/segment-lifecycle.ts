@@ -1,14 +1,14 @@
-import { contain, fatal, workOn } from "../base/containment.js";
-import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.js";
-import { lastOffset, maxTimestamp } from "../protocol/records/batch.js";
-import { removeFolder } from "./deletion/files.js";
-import { announceDeletion } from "./deletion/records.js";
-import { exceedsRetention, type RetentionLimits, type SizeAndAge } from "./deletion/retention-limits.js";
-import { DELETED_FILE_SUFFIX, METADATA_TOPIC } from "./files/file-names.js";
-import { visitLastBatches } from "./loading/log-replay.js";
-import type { Log } from "./log.js";
-import type { LogContext } from "./log-context.js";
-import type { Segment } from "./segment.js";
+import { contain, fatal, workOn } from "../base/containment.ts";
+import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.ts";
+import { lastOffset, maxTimestamp } from "../protocol/records/batch.ts";
+import { removeFolder } from "./deletion/files.ts";
+import { announceDeletion } from "./deletion/records.ts";
+import { exceedsRetention, type RetentionLimits, type SizeAndAge } from "./deletion/retention-limits.ts";
+import { DELETED_FILE_SUFFIX, METADATA_TOPIC } from "./files/file-names.ts";
+import { visitLastBatches } from "./loading/log-replay.ts";
+import type { Log } from "./log.ts";
+import type { LogContext } from "./log-context.ts";
+import type { Segment } from "./segment.ts";
 
 /** Number of segments that are removed in one turn. Each takes a read and several renames. */
 export const SEGMENTS_PER_TURN = 100;

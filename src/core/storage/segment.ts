@@ -1,5 +1,5 @@
-import { readInt32, readInt64 } from "../base/bytes.js";
-import type { Clock } from "../ports/index.js";
+import { readInt32, readInt64 } from "../base/bytes.ts";
+import type { Clock } from "../ports/index.ts";
 import {
   baseOffset as baseOffsetOf,
   batchBytes,
@@ -7,20 +7,20 @@ import {
   isControl,
   lastOffset,
   maxTimestamp,
-} from "../protocol/records/batch.js";
+} from "../protocol/records/batch.ts";
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
   offsetName,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
-} from "./files/file-names.js";
-import { type FilePool, PooledFile } from "./files/file-pool.js";
-import type { IndexPages } from "./indexes/index-pages.js";
-import { OffsetIndex } from "./indexes/offset-index.js";
-import { TimeIndex } from "./indexes/time-index.js";
-import { TransactionIndex } from "./indexes/transaction-index.js";
-import type { LogConfig } from "./log-config.js";
+} from "./files/file-names.ts";
+import { type FilePool, PooledFile } from "./files/file-pool.ts";
+import type { IndexPages } from "./indexes/index-pages.ts";
+import { OffsetIndex } from "./indexes/offset-index.ts";
+import { TimeIndex } from "./indexes/time-index.ts";
+import { TransactionIndex } from "./indexes/transaction-index.ts";
+import type { LogConfig } from "./log-config.ts";
 
 export const MAX_RELATIVE_OFFSET = 2147483647;
 

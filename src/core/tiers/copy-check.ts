@@ -1,9 +1,9 @@
-import type { Task } from "../base/tasks.js";
-import { REMOTE_INDEXES } from "../ports/remote-store.js";
-import type { Log } from "../storage/log.js";
-import { RemoteDamage } from "./remote-indexes.js";
-import type { Place, RemoteReader } from "./remote-reader.js";
-import type { Span } from "./remote-segments.js";
+import type { Task } from "../base/tasks.ts";
+import { REMOTE_INDEXES } from "../ports/remote-store.ts";
+import type { Log } from "../storage/log.ts";
+import { RemoteDamage } from "./remote-indexes.ts";
+import type { Place, RemoteReader } from "./remote-reader.ts";
+import type { Span } from "./remote-segments.ts";
 
 /** Time for which a check also serves the next local segments of the same copy, in ms. */
 const VALID_MS = 600_000;

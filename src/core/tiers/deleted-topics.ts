@@ -1,6 +1,6 @@
-import { ConfigResource, type MetadataImage } from "../metadata/image.js";
-import { hasClusterHold } from "../metadata/retention-hold.js";
-import { readNote } from "../metadata/undo-notes.js";
+import { ConfigResource, type MetadataImage } from "../metadata/image.ts";
+import { hasClusterHold } from "../metadata/retention-hold.ts";
+import { readNote } from "../metadata/undo-notes.ts";
 
 /** The place of an image in the metadata log. The epoch is 0 if it is unknown, and the offset −1. */
 export type ImagePosition = Pick<MetadataImage, "offset" | "epoch">;

@@ -1,14 +1,14 @@
-import type { Task } from "../base/tasks.js";
-import { Apis } from "../protocol/apis.js";
-import { OffsetSpec } from "../replication/operations/list-offsets.js";
-import type { Partition } from "../replication/partition.js";
-import type { Log } from "../storage/log.js";
-import { LogRestart } from "./log-restart.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import type { RemoteIndexCache } from "./remote-indexes.js";
-import { lastEpochOf } from "./remote-segments.js";
-import { TierError } from "./store-tasks.js";
-import { requireSuccess, type TierContext } from "./tier-context.js";
+import type { Task } from "../base/tasks.ts";
+import { Apis } from "../protocol/apis.ts";
+import { OffsetSpec } from "../replication/operations/list-offsets.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { Log } from "../storage/log.ts";
+import { LogRestart } from "./log-restart.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import type { RemoteIndexCache } from "./remote-indexes.ts";
+import { lastEpochOf } from "./remote-segments.ts";
+import { TierError } from "./store-tasks.ts";
+import { requireSuccess, type TierContext } from "./tier-context.ts";
 
 /** First ListOffsets version with `EARLIEST_LOCAL`. */
 const LIST_OFFSETS_VERSION = 8;

@@ -1,16 +1,16 @@
-import { attempt, sleep, type Task } from "../base/tasks.js";
-import { RECOVERING } from "../metadata/image.js";
-import type { Partition } from "../replication/partition.js";
-import type { Log } from "../storage/log.js";
-import { REBUILD_EPOCHS } from "./deleted-topics.js";
-import { LogRestart, type RemoteHistory } from "./log-restart.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import { RemoteDamage, type RemoteIndexCache } from "./remote-indexes.js";
-import { lastEpochOf, type RemoteSegment } from "./remote-segments.js";
-import { isStored } from "./store-check.js";
-import { TierError } from "./store-tasks.js";
-import type { StoredSegments } from "./stored-segments.js";
-import type { TierContext } from "./tier-context.js";
+import { attempt, sleep, type Task } from "../base/tasks.ts";
+import { RECOVERING } from "../metadata/image.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { Log } from "../storage/log.ts";
+import { REBUILD_EPOCHS } from "./deleted-topics.ts";
+import { LogRestart, type RemoteHistory } from "./log-restart.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import { RemoteDamage, type RemoteIndexCache } from "./remote-indexes.ts";
+import { lastEpochOf, type RemoteSegment } from "./remote-segments.ts";
+import { isStored } from "./store-check.ts";
+import { TierError } from "./store-tasks.ts";
+import type { StoredSegments } from "./stored-segments.ts";
+import type { TierContext } from "./tier-context.ts";
 
 const RETRY_MS = 500;
 

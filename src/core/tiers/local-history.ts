@@ -1,12 +1,12 @@
-import type { Task } from "../base/tasks.js";
-import { type DiskCompletion, DiskError } from "../ports/index.js";
-import { baseOffset, batchBytes, lastOffset, producerId } from "../protocol/records/batch.js";
-import { PooledFile } from "../storage/files/file-pool.js";
-import { onDisk } from "../storage/files/on-disk.js";
-import type { Log } from "../storage/log.js";
-import { ProducerState } from "../storage/producers/producer-state.js";
-import { readLocal, release } from "./local-reads.js";
-import { TierError } from "./store-tasks.js";
+import type { Task } from "../base/tasks.ts";
+import { type DiskCompletion, DiskError } from "../ports/index.ts";
+import { baseOffset, batchBytes, lastOffset, producerId } from "../protocol/records/batch.ts";
+import { PooledFile } from "../storage/files/file-pool.ts";
+import { onDisk } from "../storage/files/on-disk.ts";
+import type { Log } from "../storage/log.ts";
+import { ProducerState } from "../storage/producers/producer-state.ts";
+import { readLocal, release } from "./local-reads.ts";
+import { TierError } from "./store-tasks.ts";
 
 // What a replica must remember of the records that have left its disk: their leader epochs, by which
 // it finds them, and their producers, whose transactions may still be open.

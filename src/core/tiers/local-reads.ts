@@ -1,8 +1,8 @@
-import { type Task, wait } from "../base/tasks.js";
-import { errorName } from "../protocol/errors.js";
-import type { Log } from "../storage/log.js";
-import { LogRead } from "../storage/log-read.js";
-import { TierError } from "./store-tasks.js";
+import { type Task, wait } from "../base/tasks.ts";
+import { errorName } from "../protocol/errors.ts";
+import type { Log } from "../storage/log.ts";
+import { LogRead } from "../storage/log-read.ts";
+import { TierError } from "./store-tasks.ts";
 
 const READ_BYTES = 1048576;
 

@@ -1,16 +1,16 @@
-import { assert } from "../base/assert.js";
-import { sleep, type Task, wait } from "../base/tasks.js";
-import { parseEpochCheckpoint } from "../storage/files/checkpoint-file.js";
-import type { EpochEntry } from "../storage/leader-epochs.js";
-import type { Log } from "../storage/log.js";
-import { applyProducerWindows, decodeProducerSnapshot } from "../storage/producers/producer-snapshot.js";
-import type { ProducerEntry } from "../storage/producers/producer-state.js";
-import { saveProducers } from "./local-history.js";
-import { RemoteDamage, type RemoteIndexCache } from "./remote-indexes.js";
-import { areAscending, type RemoteSegment, type RemoteSegments } from "./remote-segments.js";
-import { isStored } from "./store-check.js";
-import { TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import { assert } from "../base/assert.ts";
+import { sleep, type Task, wait } from "../base/tasks.ts";
+import { parseEpochCheckpoint } from "../storage/files/checkpoint-file.ts";
+import type { EpochEntry } from "../storage/leader-epochs.ts";
+import type { Log } from "../storage/log.ts";
+import { applyProducerWindows, decodeProducerSnapshot } from "../storage/producers/producer-snapshot.ts";
+import type { ProducerEntry } from "../storage/producers/producer-state.ts";
+import { saveProducers } from "./local-history.ts";
+import { RemoteDamage, type RemoteIndexCache } from "./remote-indexes.ts";
+import { areAscending, type RemoteSegment, type RemoteSegments } from "./remote-segments.ts";
+import { isStored } from "./store-check.ts";
+import { TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** Interval between checks whether the restarted log is durable, in ms. */
 const POLL_MS = 10;

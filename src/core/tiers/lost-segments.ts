@@ -1,15 +1,15 @@
-import type { Task } from "../base/tasks.js";
-import type { RemoteSegmentName } from "../ports/remote-store.js";
-import type { Partition } from "../replication/partition.js";
-import type { Log } from "../storage/log.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import type { RemoteSegment } from "./remote-segments.js";
-import { type DoomedSegment, removeSegments } from "./removals.js";
-import type { SegmentCopier } from "./segment-copier.js";
-import { SegmentState } from "./segment-events.js";
-import { isReplacement, isStored } from "./store-check.js";
-import { inStore } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import type { Task } from "../base/tasks.ts";
+import type { RemoteSegmentName } from "../ports/remote-store.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { Log } from "../storage/log.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import type { RemoteSegment } from "./remote-segments.ts";
+import { type DoomedSegment, removeSegments } from "./removals.ts";
+import type { SegmentCopier } from "./segment-copier.ts";
+import { SegmentState } from "./segment-events.ts";
+import { isReplacement, isStored } from "./store-check.ts";
+import { inStore } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** Number of rounds after which the leader checks that one more of its segments is still in the store. */
 const ROUNDS_PER_PROBE = 10;

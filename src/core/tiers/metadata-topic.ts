@@ -1,11 +1,11 @@
-import { assert } from "../base/assert.js";
-import { contain } from "../base/containment.js";
-import { type Task, wait } from "../base/tasks.js";
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import type { TopicImage } from "../metadata/image.js";
-import { REMOTE_INDEXES, type RemotePartition, type RemoteSegmentInfo } from "../ports/remote-store.js";
-import { Apis } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
+import { assert } from "../base/assert.ts";
+import { contain } from "../base/containment.ts";
+import { type Task, wait } from "../base/tasks.ts";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import type { TopicImage } from "../metadata/image.ts";
+import { REMOTE_INDEXES, type RemotePartition, type RemoteSegmentInfo } from "../ports/remote-store.ts";
+import { Apis } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 import {
   batchBytes,
   batchFlaw,
@@ -15,20 +15,20 @@ import {
   lastOffset,
   NO_TIMESTAMP,
   partitionLeaderEpoch,
-} from "../protocol/records/batch.js";
-import { buildBatch, type RecordInput } from "../protocol/records/builder.js";
-import { RecordCursor } from "../protocol/records/cursor.js";
-import { OffsetSpec } from "../replication/operations/list-offsets.js";
-import { areAscending, type RemoteSegment, RemoteSegments } from "./remote-segments.js";
+} from "../protocol/records/batch.ts";
+import { buildBatch, type RecordInput } from "../protocol/records/builder.ts";
+import { RecordCursor } from "../protocol/records/cursor.ts";
+import { OffsetSpec } from "../replication/operations/list-offsets.ts";
+import { areAscending, type RemoteSegment, RemoteSegments } from "./remote-segments.ts";
 import {
   decodeSegmentEvent,
   encodeSegmentEvent,
   metadataPartitionOf,
   type SegmentEvent,
   SegmentState,
-} from "./segment-events.js";
-import { TierError } from "./store-tasks.js";
-import { REQUEST_TIMEOUT_MS, requireSuccess, type TierContext } from "./tier-context.js";
+} from "./segment-events.ts";
+import { TierError } from "./store-tasks.ts";
+import { REQUEST_TIMEOUT_MS, requireSuccess, type TierContext } from "./tier-context.ts";
 
 /** Number of bytes to replay in one turn. */
 const FETCH_BYTES = 131072;

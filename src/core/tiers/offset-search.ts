@@ -1,19 +1,19 @@
-import { readInt32, readInt64 } from "../base/bytes.js";
-import { workOn } from "../base/containment.js";
-import { type Task, wait } from "../base/tasks.js";
-import type { Work } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { batchBytes, clampTimestamp, maxTimestamp } from "../protocol/records/batch.js";
-import { estimateBatchLoad } from "../protocol/records/batch-load.js";
-import { OffsetSpec } from "../replication/operations/list-offsets.js";
-import { findByTimestamp, type SearchResult, searchBatch } from "../storage/jobs/search-batch.js";
-import type { Log } from "../storage/log.js";
-import { OffsetLookup } from "../storage/log-read.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import type { Place, RemoteReader } from "./remote-reader.js";
-import { countWhile, type Span } from "./remote-segments.js";
-import { TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import { readInt32, readInt64 } from "../base/bytes.ts";
+import { workOn } from "../base/containment.ts";
+import { type Task, wait } from "../base/tasks.ts";
+import type { Work } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { batchBytes, clampTimestamp, maxTimestamp } from "../protocol/records/batch.ts";
+import { estimateBatchLoad } from "../protocol/records/batch-load.ts";
+import { OffsetSpec } from "../replication/operations/list-offsets.ts";
+import { findByTimestamp, type SearchResult, searchBatch } from "../storage/jobs/search-batch.ts";
+import type { Log } from "../storage/log.ts";
+import { OffsetLookup } from "../storage/log-read.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import type { Place, RemoteReader } from "./remote-reader.ts";
+import { countWhile, type Span } from "./remote-segments.ts";
+import { TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 type Found = Pick<OffsetLookup, "error" | "offset" | "foundTimestamp">;
 

@@ -1,10 +1,10 @@
-import type { Task } from "../base/tasks.js";
-import type { RemoteSegmentName } from "../ports/remote-store.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import type { RemoteSegments } from "./remote-segments.js";
-import { removeLeftovers, removeSegments } from "./removals.js";
-import { inStore } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import type { Task } from "../base/tasks.ts";
+import type { RemoteSegmentName } from "../ports/remote-store.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import type { RemoteSegments } from "./remote-segments.ts";
+import { removeLeftovers, removeSegments } from "./removals.ts";
+import { inStore } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** Maximum number of rounds between two listings of a partition's objects: a day by default. */
 const MAX_ROUNDS = 2880;

@@ -1,17 +1,17 @@
-import { workOn } from "../base/containment.js";
-import type { Task } from "../base/tasks.js";
-import { heapPartScale } from "../config/memory/budget.js";
-import type { Work } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { batchBytes, isTransactional, lastOffset } from "../protocol/records/batch.js";
-import type { Partition } from "../replication/partition.js";
-import type { Loan } from "../storage/files/slabs.js";
-import type { Log } from "../storage/log.js";
-import type { AbortedTransaction, LogRead } from "../storage/log-read.js";
-import { readLocal, release } from "./local-reads.js";
-import type { Place, RemoteAborts, RemoteReader } from "./remote-reader.js";
-import { TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import { workOn } from "../base/containment.ts";
+import type { Task } from "../base/tasks.ts";
+import { heapPartScale } from "../config/memory/budget.ts";
+import type { Work } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { batchBytes, isTransactional, lastOffset } from "../protocol/records/batch.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { Loan } from "../storage/files/slabs.ts";
+import type { Log } from "../storage/log.ts";
+import type { AbortedTransaction, LogRead } from "../storage/log-read.ts";
+import { readLocal, release } from "./local-reads.ts";
+import type { Place, RemoteAborts, RemoteReader } from "./remote-reader.ts";
+import { TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** Number of blocks that a broker keeps or loads at a time, if its memory allows. */
 const MAX_BLOCKS = 32;

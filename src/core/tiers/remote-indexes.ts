@@ -1,9 +1,9 @@
-import type { Task } from "../base/tasks.js";
-import { heapPart } from "../config/memory/budget.js";
-import { REMOTE_INDEXES, type RemoteIndex } from "../ports/remote-store.js";
-import type { RemoteSegment } from "./remote-segments.js";
-import { inStore, TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import type { Task } from "../base/tasks.ts";
+import { heapPart } from "../config/memory/budget.ts";
+import { REMOTE_INDEXES, type RemoteIndex } from "../ports/remote-store.ts";
+import type { RemoteSegment } from "./remote-segments.ts";
+import { inStore, TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** Memory for indexes, in bytes. The offset index of a 1 GiB segment has up to 2 MiB. */
 /** Approximate memory of an entry without its contents, in bytes. */

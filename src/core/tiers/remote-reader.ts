@@ -1,5 +1,5 @@
-import { readInt32, readInt64 } from "../base/bytes.js";
-import type { Task } from "../base/tasks.js";
+import { readInt32, readInt64 } from "../base/bytes.ts";
+import type { Task } from "../base/tasks.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -9,15 +9,15 @@ import {
   crc,
   lastOffset,
   partitionLeaderEpoch,
-} from "../protocol/records/batch.js";
-import type { Loan } from "../storage/files/slabs.js";
-import type { Log } from "../storage/log.js";
-import type { AbortedTransaction } from "../storage/log-read.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import { RemoteDamage, RemoteIndexCache } from "./remote-indexes.js";
-import { countWhile, type RemoteSegment, type Span } from "./remote-segments.js";
-import { inStore, TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+} from "../protocol/records/batch.ts";
+import type { Loan } from "../storage/files/slabs.ts";
+import type { Log } from "../storage/log.ts";
+import type { AbortedTransaction } from "../storage/log-read.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import { RemoteDamage, RemoteIndexCache } from "./remote-indexes.ts";
+import { countWhile, type RemoteSegment, type Span } from "./remote-segments.ts";
+import { inStore, TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** Number of bytes in one read from the store, unless a single batch is larger. */
 const BLOCK_BYTES = 1048576;

@@ -1,9 +1,9 @@
-import type { Partition } from "../replication/partition.js";
-import { exceedsRetention, type SizeAndAge } from "../storage/deletion/retention-limits.js";
-import type { Log } from "../storage/log.js";
-import type { RemoteSegment, RemoteSegments, Span } from "./remote-segments.js";
-import type { DoomedSegment, SegmentRemoval } from "./removals.js";
-import { SegmentState } from "./segment-events.js";
+import type { Partition } from "../replication/partition.ts";
+import { exceedsRetention, type SizeAndAge } from "../storage/deletion/retention-limits.ts";
+import type { Log } from "../storage/log.ts";
+import type { RemoteSegment, RemoteSegments, Span } from "./remote-segments.ts";
+import type { DoomedSegment, SegmentRemoval } from "./removals.ts";
+import { SegmentState } from "./segment-events.ts";
 
 /**
  * Decides what a leader removes from a tiered log. Retention only raises the log start offset, and

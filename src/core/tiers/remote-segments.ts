@@ -1,9 +1,9 @@
-import { assert } from "../base/assert.js";
-import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.js";
-import type { Lineage } from "../replication/tiers/tier-manager.js";
-import type { EpochEntry } from "../storage/leader-epochs.js";
-import type { ImagePosition } from "./deleted-topics.js";
-import { type SegmentEvent, SegmentState } from "./segment-events.js";
+import { assert } from "../base/assert.ts";
+import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.ts";
+import type { Lineage } from "../replication/tiers/tier-manager.ts";
+import type { EpochEntry } from "../storage/leader-epochs.ts";
+import type { ImagePosition } from "./deleted-topics.ts";
+import { type SegmentEvent, SegmentState } from "./segment-events.ts";
 
 export interface RemoteSegment extends RemoteSegmentInfo {
   /** Whether the segment may have a transaction index. */

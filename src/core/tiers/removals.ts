@@ -1,16 +1,16 @@
 // All removals from the remote store. Each function checks its reason again, so that a broker which is about
 // to remove the only copy of something stops instead.
 
-import { assert } from "../base/assert.js";
-import type { Task } from "../base/tasks.js";
-import type { RemoteSegmentName } from "../ports/remote-store.js";
-import type { Log } from "../storage/log.js";
-import type { ImagePosition } from "./deleted-topics.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import type { RemoteSegment, RemoteSegments } from "./remote-segments.js";
-import { clusterFolder } from "./saved/format.js";
-import { SegmentState } from "./segment-events.js";
-import type { TierContext } from "./tier-context.js";
+import { assert } from "../base/assert.ts";
+import type { Task } from "../base/tasks.ts";
+import type { RemoteSegmentName } from "../ports/remote-store.ts";
+import type { Log } from "../storage/log.ts";
+import type { ImagePosition } from "./deleted-topics.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import type { RemoteSegment, RemoteSegments } from "./remote-segments.ts";
+import { clusterFolder } from "./saved/format.ts";
+import { SegmentState } from "./segment-events.ts";
+import type { TierContext } from "./tier-context.ts";
 
 const DELETIONS_PER_WRITE = 50;
 

@@ -1,20 +1,20 @@
-import type { Task } from "../base/tasks.js";
-import { randomUuid } from "../base/uuid.js";
-import { REMOTE_INDEXES, type RemoteIndexes, type RemoteSegmentInfo } from "../ports/remote-store.js";
-import { baseOffset } from "../protocol/records/batch.js";
-import type { Partition } from "../replication/partition.js";
-import { encodeEpochs } from "../storage/files/checkpoint-file.js";
-import type { Log } from "../storage/log.js";
-import { encodeProducerSnapshot, encodeProducerWindows } from "../storage/producers/producer-snapshot.js";
-import type { Segment } from "../storage/segment.js";
-import { producersAt } from "./local-history.js";
-import { readLocal, release } from "./local-reads.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import { removeLeftovers } from "./removals.js";
-import { SegmentState } from "./segment-events.js";
-import { IndexBuilder, transactionIndexFrom } from "./segment-indexes.js";
-import { inStore, TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import type { Task } from "../base/tasks.ts";
+import { randomUuid } from "../base/uuid.ts";
+import { REMOTE_INDEXES, type RemoteIndexes, type RemoteSegmentInfo } from "../ports/remote-store.ts";
+import { baseOffset } from "../protocol/records/batch.ts";
+import type { Partition } from "../replication/partition.ts";
+import { encodeEpochs } from "../storage/files/checkpoint-file.ts";
+import type { Log } from "../storage/log.ts";
+import { encodeProducerSnapshot, encodeProducerWindows } from "../storage/producers/producer-snapshot.ts";
+import type { Segment } from "../storage/segment.ts";
+import { producersAt } from "./local-history.ts";
+import { readLocal, release } from "./local-reads.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import { removeLeftovers } from "./removals.ts";
+import { SegmentState } from "./segment-events.ts";
+import { IndexBuilder, transactionIndexFrom } from "./segment-indexes.ts";
+import { inStore, TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** A copy that has not finished. A retry keeps its id, so that an outage leaves no trail of segments. */
 interface Attempt {

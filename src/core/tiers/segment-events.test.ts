@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../base/random.js";
-import { RemoteSegments } from "./remote-segments.js";
-import { decodeSegmentEvent, encodeSegmentEvent, metadataPartitionOf, type SegmentEvent } from "./segment-events.js";
+import { SeededRandom } from "../base/random.ts";
+import { RemoteSegments } from "./remote-segments.ts";
+import { decodeSegmentEvent, encodeSegmentEvent, metadataPartitionOf, type SegmentEvent } from "./segment-events.ts";
 
 const PARTITION = { topic: "t", topicId: "pn68DhVGTvOKHqBYX41cBQ", partition: 0 };
 const COMMON = { ...PARTITION, id: "c2ltdWxhdGVkLWNsdXN0ZA", brokerId: 1, eventTimestamp: 5 };

@@ -1,12 +1,12 @@
-import { readInt32, writeInt32 } from "../base/bytes.js";
-import { partitionForKey } from "../base/partitioner.js";
-import { uuidToBytes } from "../base/uuid.js";
-import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.js";
-import { decode, encode } from "../protocol/codec.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
-import type { RecordInput } from "../protocol/records/builder.js";
-import { array, bool, bytes, int8, int32, int64, message, string, struct, uuid } from "../protocol/schema.js";
-import { asciiBytes, asciiText } from "../storage/files/checkpoint-file.js";
+import { readInt32, writeInt32 } from "../base/bytes.ts";
+import { partitionForKey } from "../base/partitioner.ts";
+import { uuidToBytes } from "../base/uuid.ts";
+import type { RemotePartition, RemoteSegmentInfo } from "../ports/remote-store.ts";
+import { decode, encode } from "../protocol/codec.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
+import type { RecordInput } from "../protocol/records/builder.ts";
+import { array, bool, bytes, int8, int32, int64, message, string, struct, uuid } from "../protocol/schema.ts";
+import { asciiBytes, asciiText } from "../storage/files/checkpoint-file.ts";
 
 // The records of `__remote_log_metadata`, in Apache Kafka's format.
 

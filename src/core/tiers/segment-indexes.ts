@@ -1,9 +1,9 @@
-import { readInt64, writeInt32, writeInt64 } from "../base/bytes.js";
-import { batchBytes, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
-import type { Log } from "../storage/log.js";
-import type { Segment } from "../storage/segment.js";
-import { ABORT_ENTRY_BYTES } from "./remote-reader.js";
-import { TierError } from "./store-tasks.js";
+import { readInt64, writeInt32, writeInt64 } from "../base/bytes.ts";
+import { batchBytes, lastOffset, maxTimestamp } from "../protocol/records/batch.ts";
+import type { Log } from "../storage/log.ts";
+import type { Segment } from "../storage/segment.ts";
+import { ABORT_ENTRY_BYTES } from "./remote-reader.ts";
+import { TierError } from "./store-tasks.ts";
 
 // The indexes of a segment that is being copied. A copy may begin in the middle of a local segment,
 // so the local index files do not always fit.

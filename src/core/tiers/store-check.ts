@@ -1,15 +1,15 @@
 // Checks that a store is the one that the cluster has used. Otherwise its configs are probably wrong, and
 // uploads would spread the logs over two stores.
 
-import { type Task, wait } from "../base/tasks.js";
-import type { RemoteSegmentInfo, RemoteStore, StoreCompletion } from "../ports/remote-store.js";
-import type { Log } from "../storage/log.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import type { RemoteSegments } from "./remote-segments.js";
-import { REPLACEMENT } from "./saved/format.js";
-import { SegmentState } from "./segment-events.js";
-import { inStore, TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import { type Task, wait } from "../base/tasks.ts";
+import type { RemoteSegmentInfo, RemoteStore, StoreCompletion } from "../ports/remote-store.ts";
+import type { Log } from "../storage/log.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import type { RemoteSegments } from "./remote-segments.ts";
+import { REPLACEMENT } from "./saved/format.ts";
+import { SegmentState } from "./segment-events.ts";
+import { inStore, TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 const ADVICE = "Check rsm.config.dir, or the bucket and key.prefix";
 /** Number of partitions with a missing segment after which a store counts as the wrong one. */

@@ -1,11 +1,11 @@
-import type { Task } from "../base/tasks.js";
-import type { Ports } from "../ports/index.js";
-import type { RemoteStore } from "../ports/remote-store.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import type { StoreExclusion } from "../replication/tiers/tier-manager.js";
-import { type BrokerReport, clusterFolder, decodeReport } from "./saved/format.js";
-import { StorePermit } from "./store-permit.js";
-import { inStore, TierError } from "./store-tasks.js";
+import type { Task } from "../base/tasks.ts";
+import type { Ports } from "../ports/index.ts";
+import type { RemoteStore } from "../ports/remote-store.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import type { StoreExclusion } from "../replication/tiers/tier-manager.ts";
+import { type BrokerReport, clusterFolder, decodeReport } from "./saved/format.ts";
+import { StorePermit } from "./store-permit.ts";
+import { inStore, TierError } from "./store-tasks.ts";
 
 /** Limit of the time for which the owner must be silent before a takeover, in ms. */
 const MAX_SILENCE_MS = 300_000;

@@ -1,8 +1,8 @@
-import { attempt, sleep, type Task } from "../base/tasks.js";
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import type { Ports } from "../ports/index.js";
-import type { RemoteStore } from "../ports/remote-store.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
+import { attempt, sleep, type Task } from "../base/tasks.ts";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import type { Ports } from "../ports/index.ts";
+import type { RemoteStore } from "../ports/remote-store.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
 import {
   type Claim,
   claimName,
@@ -13,9 +13,9 @@ import {
   newestClaim,
   nextClaim,
   OWNERS,
-} from "./saved/format.js";
-import { StoreMembership } from "./store-membership.js";
-import { inStore, TierError } from "./store-tasks.js";
+} from "./saved/format.ts";
+import { StoreMembership } from "./store-membership.ts";
+import { inStore, TierError } from "./store-tasks.ts";
 
 /** Time for which a confirmation allows changes, in ms. */
 const VALID_MS = 1000;

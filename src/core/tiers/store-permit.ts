@@ -1,9 +1,9 @@
-import { type Task, wait } from "../base/tasks.js";
-import { DiskError, type Ports } from "../ports/index.js";
-import { originOf, writeIdentified, writeIdentifiedNow } from "../storage/files/identified-write.js";
-import { OWN_FILES } from "../storage/files/own-files.js";
-import type { LogManager } from "../storage/log-manager.js";
-import { decodePermit, encodePermit } from "./saved/format.js";
+import { type Task, wait } from "../base/tasks.ts";
+import { DiskError, type Ports } from "../ports/index.ts";
+import { originOf, writeIdentified, writeIdentifiedNow } from "../storage/files/identified-write.ts";
+import { OWN_FILES } from "../storage/files/own-files.ts";
+import type { LogManager } from "../storage/log-manager.ts";
+import { decodePermit, encodePermit } from "./saved/format.ts";
 
 const PERMIT_FILE: string = OWN_FILES.permit.name;
 /** An identity that no file has. */

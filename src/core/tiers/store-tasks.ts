@@ -1,6 +1,6 @@
-import { sleep, type Task, wait } from "../base/tasks.js";
-import type { Ports } from "../ports/index.js";
-import type { StoreCompletion } from "../ports/remote-store.js";
+import { sleep, type Task, wait } from "../base/tasks.ts";
+import type { Ports } from "../ports/index.ts";
+import type { StoreCompletion } from "../ports/remote-store.ts";
 
 /** An operating error that ends a task. The task can be tried again later. */
 export class TierError extends Error {}

@@ -1,13 +1,13 @@
-import { attempt, type Task, wait } from "../base/tasks.js";
-import type { Log } from "../storage/log.js";
-import type { MetadataTopic } from "./metadata-topic.js";
-import { lastEpochOf, type RemoteSegment } from "./remote-segments.js";
-import { logFolder, type SavedState } from "./saved/format.js";
-import type { StateWriter } from "./saved/state-writer.js";
-import { finishedIn } from "./saved/tiered-state.js";
-import { SegmentState } from "./segment-events.js";
-import { TierError } from "./store-tasks.js";
-import type { TierContext } from "./tier-context.js";
+import { attempt, type Task, wait } from "../base/tasks.ts";
+import type { Log } from "../storage/log.ts";
+import type { MetadataTopic } from "./metadata-topic.ts";
+import { lastEpochOf, type RemoteSegment } from "./remote-segments.ts";
+import { logFolder, type SavedState } from "./saved/format.ts";
+import type { StateWriter } from "./saved/state-writer.ts";
+import { finishedIn } from "./saved/tiered-state.ts";
+import { SegmentState } from "./segment-events.ts";
+import { TierError } from "./store-tasks.ts";
+import type { TierContext } from "./tier-context.ts";
 
 /** Number of saved states that are read at a time. */
 const PARALLEL_READS = 16;

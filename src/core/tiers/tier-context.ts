@@ -1,17 +1,17 @@
-import { contained } from "../base/containment.js";
-import { type Task, TaskRunner, wait } from "../base/tasks.js";
-import type { ConfigValues } from "../config/node-config.js";
-import type { ImageConfigs } from "../metadata/image-configs.js";
-import type { Logger, Ports, Work } from "../ports/index.js";
-import type { RemoteStore, StoreCompletion } from "../ports/remote-store.js";
-import type { Api, ResponseOf } from "../protocol/apis.js";
-import { ErrorCode, errorName } from "../protocol/errors.js";
-import type { Input } from "../protocol/schema.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import { BrokerLinks } from "../transactions/broker-links.js";
-import { DeletedTopics } from "./deleted-topics.js";
-import { StoreOwner } from "./store-owner.js";
-import { inStore, Pace, TierError } from "./store-tasks.js";
+import { contained } from "../base/containment.ts";
+import { type Task, TaskRunner, wait } from "../base/tasks.ts";
+import type { ConfigValues } from "../config/node-config.ts";
+import type { ImageConfigs } from "../metadata/image-configs.ts";
+import type { Logger, Ports, Work } from "../ports/index.ts";
+import type { RemoteStore, StoreCompletion } from "../ports/remote-store.ts";
+import type { Api, ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode, errorName } from "../protocol/errors.ts";
+import type { Input } from "../protocol/schema.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import { BrokerLinks } from "../transactions/broker-links.ts";
+import { DeletedTopics } from "./deleted-topics.ts";
+import { StoreOwner } from "./store-owner.ts";
+import { inStore, Pace, TierError } from "./store-tasks.ts";
 
 /** The parts of a broker that tiered storage uses. */
 export interface TierHost {

@@ -1,11 +1,11 @@
-import { workOn } from "../base/containment.js";
-import type { Task } from "../base/tasks.js";
-import type { TopicSettings } from "../config/settings.js";
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import { isInternalTopic } from "../metadata/coordinator-types.js";
-import type { Timer, TimerTask, Work } from "../ports/index.js";
-import type { RemotePartition, RemoteStore } from "../ports/remote-store.js";
-import type { Partition } from "../replication/partition.js";
+import { workOn } from "../base/containment.ts";
+import type { Task } from "../base/tasks.ts";
+import type { TopicSettings } from "../config/settings.ts";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import { isInternalTopic } from "../metadata/coordinator-types.ts";
+import type { Timer, TimerTask, Work } from "../ports/index.ts";
+import type { RemotePartition, RemoteStore } from "../ports/remote-store.ts";
+import type { Partition } from "../replication/partition.ts";
 import type {
   ForgottenLog,
   KeptRecords,
@@ -14,23 +14,23 @@ import type {
   StoreExclusion,
   TierManager,
   TierTrouble,
-} from "../replication/tiers/tier-manager.js";
-import type { Log } from "../storage/log.js";
-import { MetadataTopic } from "./metadata-topic.js";
-import { OrphanCleaner } from "./orphan-cleaner.js";
-import { ReadCache } from "./read-cache.js";
-import { RemoteReader } from "./remote-reader.js";
-import { lastEpochOf } from "./remote-segments.js";
-import { findForgottenLogs } from "./saved/forgotten-logs.js";
-import { StateSaver } from "./saved/state-saver.js";
-import { StateWriter } from "./saved/state-writer.js";
-import { isStored, requireClusterSegments } from "./store-check.js";
-import { TierError } from "./store-tasks.js";
-import { StoredSegments } from "./stored-segments.js";
-import { TierContext, type TierHost } from "./tier-context.js";
-import { TieredLog, type TierParts } from "./tiered-log.js";
-import { StoreWatch } from "./watch/store-watch.js";
-import { UploadWatch } from "./watch/upload-watch.js";
+} from "../replication/tiers/tier-manager.ts";
+import type { Log } from "../storage/log.ts";
+import { MetadataTopic } from "./metadata-topic.ts";
+import { OrphanCleaner } from "./orphan-cleaner.ts";
+import { ReadCache } from "./read-cache.ts";
+import { RemoteReader } from "./remote-reader.ts";
+import { lastEpochOf } from "./remote-segments.ts";
+import { findForgottenLogs } from "./saved/forgotten-logs.ts";
+import { StateSaver } from "./saved/state-saver.ts";
+import { StateWriter } from "./saved/state-writer.ts";
+import { isStored, requireClusterSegments } from "./store-check.ts";
+import { TierError } from "./store-tasks.ts";
+import { StoredSegments } from "./stored-segments.ts";
+import { TierContext, type TierHost } from "./tier-context.ts";
+import { TieredLog, type TierParts } from "./tiered-log.ts";
+import { StoreWatch } from "./watch/store-watch.ts";
+import { UploadWatch } from "./watch/upload-watch.ts";
 
 /** Longest time that a broker's first start with tiered storage waits for the store, in ms. */
 const CHECK_MS = 5000;

@@ -1,9 +1,9 @@
-import { type CallHandler, PeerLink } from "../client/peer-link.js";
-import { Stamper } from "../client/stamper.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import type { Api } from "../protocol/apis.js";
-import type { Input } from "../protocol/schema.js";
+import { type CallHandler, PeerLink } from "../client/peer-link.ts";
+import { Stamper } from "../client/stamper.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import type { Api } from "../protocol/apis.ts";
+import type { Input } from "../protocol/schema.ts";
 
 /** Options for connections to other brokers. */
 export interface BrokerLinkOptions {

@@ -1,4 +1,4 @@
-import type { Timer, Timers, TimerTask } from "../ports/index.js";
+import type { Timer, Timers, TimerTask } from "../ports/index.ts";
 
 /** Longest delay of a commit, in ms. It applies if a backup dies before it releases the gate. */
 export const MAX_HOLD_MS = 2_000;

@@ -1,6 +1,6 @@
-import type { ShardContext } from "../coordinator/shard.js";
-import type { TransactionEnd } from "../coordinator/shard-host.js";
-import type { PartitionSets, Transaction, TransactionFields } from "./transaction.js";
+import type { ShardContext } from "../coordinator/shard.ts";
+import type { TransactionEnd } from "../coordinator/shard-host.ts";
+import type { PartitionSets, Transaction, TransactionFields } from "./transaction.ts";
 
 /**
  * The marker that ends a transaction, with the fields of WriteTxnMarkers. `coordinatorEpoch` is the

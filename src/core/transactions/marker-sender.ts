@@ -1,13 +1,13 @@
-import type { CallHandler } from "../client/peer-link.js";
-import { leadershipsOf } from "../coordinator/leaderships.js";
-import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
-import { emptyImage, type MetadataImage } from "../metadata/image.js";
-import type { Ports, TimerTask, TurnTask } from "../ports/index.js";
-import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
-import { ErrorCode, errorName } from "../protocol/errors.js";
-import type { Leadership } from "../protocol/header/request-header.js";
-import type { BrokerLinks } from "./broker-links.js";
-import type { Ending, Marker } from "./ending.js";
+import type { CallHandler } from "../client/peer-link.ts";
+import { leadershipsOf } from "../coordinator/leaderships.ts";
+import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.ts";
+import { emptyImage, type MetadataImage } from "../metadata/image.ts";
+import type { Ports, TimerTask, TurnTask } from "../ports/index.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode, errorName } from "../protocol/errors.ts";
+import type { Leadership } from "../protocol/header/request-header.ts";
+import type { BrokerLinks } from "./broker-links.ts";
+import type { Ending, Marker } from "./ending.ts";
 
 type MarkerEntry = NonNullable<RequestOf<typeof Apis.WriteTxnMarkers>["markers"]>[number];
 

@@ -1,12 +1,12 @@
-import type { GroupCoordinator } from "../groups/group-coordinator.js";
-import { GROUP_COORDINATOR } from "../metadata/coordinator-types.js";
-import type { Ports } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { buildEndTransactionMarker } from "../protocol/records/control.js";
-import { AppendOperation } from "../replication/operations/append-operation.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import type { Marker } from "./ending.js";
-import type { MarkerWriter } from "./marker-sender.js";
+import type { GroupCoordinator } from "../groups/group-coordinator.ts";
+import { GROUP_COORDINATOR } from "../metadata/coordinator-types.ts";
+import type { Ports } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { buildEndTransactionMarker } from "../protocol/records/control.ts";
+import { AppendOperation } from "../replication/operations/append-operation.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import type { Marker } from "./ending.ts";
+import type { MarkerWriter } from "./marker-sender.ts";
 
 /**
  * Writes markers into the partitions that this broker leads. Markers for `__consumer_offsets` go

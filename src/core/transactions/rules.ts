@@ -1,4 +1,4 @@
-import { ErrorCode } from "../protocol/errors.js";
+import { ErrorCode } from "../protocol/errors.ts";
 import {
   FENCING_EPOCH,
   LAST_EPOCH,
@@ -6,7 +6,7 @@ import {
   type PartitionSets,
   type Transaction,
   type TransactionFields,
-} from "./transaction.js";
+} from "./transaction.ts";
 
 /** The state that a decision depends on, apart from the transaction and the request. */
 export interface DecisionContext {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../protocol/errors.js";
-import { TransactionLab } from "./testing/transaction-lab.js";
+import { ErrorCode } from "../protocol/errors.ts";
+import { TransactionLab } from "./testing/transaction-lab.ts";
 
 test("a commit writes one marker to each partition before the next transaction may start", () => {
   const lab = new TransactionLab();

@@ -1,21 +1,21 @@
-import type { EventFeed } from "../base/events.js";
-import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { Coordinator } from "../coordinator/coordinator.js";
-import { EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.js";
-import { CoordinatorRuntime } from "../coordinator/runtime.js";
-import type { ShardOperation } from "../coordinator/shard.js";
-import { shardIndex, TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import { TRANSACTION_VERSION } from "../metadata/feature-levels.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports, TimerTask } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { CoordinatorPort } from "../replication/coordinator-port.js";
-import type { BrokerLinks } from "./broker-links.js";
-import { CommitGate } from "./commit-gate.js";
-import type { Ending } from "./ending.js";
-import { MarkerSender, type MarkerWriter } from "./marker-sender.js";
+import type { EventFeed } from "../base/events.ts";
+import { parseSkippedRecords, SKIP_RECORDS } from "../config/emergency/skipped-records.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { Coordinator } from "../coordinator/coordinator.ts";
+import { EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.ts";
+import { CoordinatorRuntime } from "../coordinator/runtime.ts";
+import type { ShardOperation } from "../coordinator/shard.ts";
+import { shardIndex, TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import { TRANSACTION_VERSION } from "../metadata/feature-levels.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports, TimerTask } from "../ports/index.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { CoordinatorPort } from "../replication/coordinator-port.ts";
+import type { BrokerLinks } from "./broker-links.ts";
+import { CommitGate } from "./commit-gate.ts";
+import type { Ending } from "./ending.ts";
+import { MarkerSender, type MarkerWriter } from "./marker-sender.ts";
 import {
   type AdoptedProducer,
   addPartitions,
@@ -26,10 +26,10 @@ import {
   type Outcome,
   type ProducerIdentity,
   verificationError,
-} from "./rules.js";
-import { type PartitionSets, type Transaction, transactionTombstone } from "./transaction.js";
-import { type TransactionSettings, transactionSettings } from "./transaction-settings.js";
-import { type TransactionHost, TransactionShard } from "./transaction-shard.js";
+} from "./rules.ts";
+import { type PartitionSets, type Transaction, transactionTombstone } from "./transaction.ts";
+import { type TransactionSettings, transactionSettings } from "./transaction-settings.ts";
+import { type TransactionHost, TransactionShard } from "./transaction-shard.ts";
 
 /** Passes an unused producer id to `receive`, or −1 if none is available now. */
 export type ProducerIdSource = (receive: (producerId: number) => void) => void;

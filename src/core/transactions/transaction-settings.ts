@@ -1,4 +1,4 @@
-import type { NodeConfig } from "../config/node-config.js";
+import type { NodeConfig } from "../config/node-config.ts";
 
 const CLIENT_WAIT_MS = 1000;
 

@@ -1,12 +1,12 @@
-import type { EventFeed } from "../base/events.js";
-import { type Completion, type CoordinatorResult, EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.js";
-import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.js";
-import type { TurnTask } from "../ports/index.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { TransactionRecords } from "../protocol/transaction-records.js";
-import { Ending } from "./ending.js";
-import { completedFields, type DecisionContext, fence, type Outcome } from "./rules.js";
+import type { EventFeed } from "../base/events.ts";
+import { type Completion, type CoordinatorResult, EMPTY_RESULT, resultOf } from "../coordinator/coordinator-result.ts";
+import type { CoordinatorShard, ReplayedRecord, ShardContext } from "../coordinator/shard.ts";
+import type { TurnTask } from "../ports/index.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../protocol/coordinator-record.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { TransactionRecords } from "../protocol/transaction-records.ts";
+import { Ending } from "./ending.ts";
+import { completedFields, type DecisionContext, fence, type Outcome } from "./rules.ts";
 import {
   type PartitionSets,
   Transaction,
@@ -14,8 +14,8 @@ import {
   toTransactionFields,
   transactionRecord,
   transactionTombstone,
-} from "./transaction.js";
-import type { TransactionSettings } from "./transaction-settings.js";
+} from "./transaction.ts";
+import type { TransactionSettings } from "./transaction-settings.ts";
 
 const TIMEOUTS_KEY = "timeouts";
 const EXPIRY_KEY = "expiry";

@@ -1,8 +1,8 @@
-import { ENTRY_BYTES, textSize } from "../config/memory/state-kinds.js";
-import { type CoordinatorRecord, record, tombstone } from "../coordinator/coordinator-result.js";
-import { ProtocolError } from "../protocol/protocol-error.js";
-import type { TransactionLogValue } from "../protocol/transaction-records/00-transaction-log.js";
-import { TransactionRecords } from "../protocol/transaction-records.js";
+import { ENTRY_BYTES, textSize } from "../config/memory/state-kinds.ts";
+import { type CoordinatorRecord, record, tombstone } from "../coordinator/coordinator-result.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
+import type { TransactionLogValue } from "../protocol/transaction-records/00-transaction-log.ts";
+import { TransactionRecords } from "../protocol/transaction-records.ts";
 
 /** Transaction states, indexed by the id used in log records. The last two are never written. */
 const STATES = [

@@ -1,15 +1,15 @@
-import type { EventFeed } from "../base/events.js";
-import type { NodeConfig } from "../config/node-config.js";
-import type { Coordinator } from "../coordinator/coordinator.js";
-import type { GroupCoordinator } from "../groups/group-coordinator.js";
-import type { MetadataDelta } from "../metadata/delta.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { Ports } from "../ports/index.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import { BrokerLinks } from "./broker-links.js";
-import { PartitionMarkers } from "./partition-markers.js";
-import { type ProducerIdSource, TransactionCoordinator } from "./transaction-coordinator.js";
-import { Verifier } from "./verifier.js";
+import type { EventFeed } from "../base/events.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import type { Coordinator } from "../coordinator/coordinator.ts";
+import type { GroupCoordinator } from "../groups/group-coordinator.ts";
+import type { MetadataDelta } from "../metadata/delta.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { Ports } from "../ports/index.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import { BrokerLinks } from "./broker-links.ts";
+import { PartitionMarkers } from "./partition-markers.ts";
+import { type ProducerIdSource, TransactionCoordinator } from "./transaction-coordinator.ts";
+import { Verifier } from "./verifier.ts";
 
 /**
  * The transaction subsystem of a broker. It coordinates a share of the transactions, verifies every

@@ -1,14 +1,14 @@
-import type { CallHandler } from "../client/peer-link.js";
-import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
-import type { Ports, TurnTask } from "../ports/index.js";
-import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
-import { ErrorCode } from "../protocol/errors.js";
-import type { Partition } from "../replication/partition.js";
-import type { VerificationGuard } from "../storage/producers/verification-guard.js";
-import type { BrokerLinks } from "./broker-links.js";
-import type { ProducerIdentity } from "./rules.js";
-import type { PartitionSets } from "./transaction.js";
-import type { TransactionCoordinator } from "./transaction-coordinator.js";
+import type { CallHandler } from "../client/peer-link.ts";
+import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.ts";
+import type { Ports, TurnTask } from "../ports/index.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { VerificationGuard } from "../storage/producers/verification-guard.ts";
+import type { BrokerLinks } from "./broker-links.ts";
+import type { ProducerIdentity } from "./rules.ts";
+import type { PartitionSets } from "./transaction.ts";
+import type { TransactionCoordinator } from "./transaction-coordinator.ts";
 
 type TransactionEntry = NonNullable<RequestOf<typeof Apis.AddPartitionsToTxn>["transactions"]>[number];
 

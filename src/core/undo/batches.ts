@@ -1,5 +1,5 @@
-import { concatBytes, writeInt16, writeInt32 } from "../base/bytes.js";
-import type { Ports } from "../ports/index.js";
+import { concatBytes, writeInt16, writeInt32 } from "../base/bytes.ts";
+import type { Ports } from "../ports/index.ts";
 import {
   ATTRIBUTES_AT,
   attributes,
@@ -12,10 +12,10 @@ import {
   LENGTH_AT,
   LOG_OVERHEAD_BYTES,
   RECORD_COUNT_AT,
-} from "../protocol/records/batch.js";
-import { buildBatch } from "../protocol/records/builder.js";
-import type { RecordCursor } from "../protocol/records/cursor.js";
-import { UndoError } from "./errors.js";
+} from "../protocol/records/batch.ts";
+import { buildBatch } from "../protocol/records/builder.ts";
+import type { RecordCursor } from "../protocol/records/cursor.ts";
+import { UndoError } from "./errors.ts";
 
 /** Returns a batch without records, such as compaction leaves, which makes a log end after `offset`. */
 export function emptyBatch(ports: Ports, offset: number, timestamp: number): Uint8Array {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { OffsetRange } from "../base/offset-ranges.js";
-import { TestCluster } from "../metadata/controller.test.support.js";
-import { type BrokerCopy, catalogue, deletedRange, missingOf } from "./catalogue.js";
-import { missingText } from "./missing.js";
+import type { OffsetRange } from "../base/offset-ranges.ts";
+import { TestCluster } from "../metadata/controller.test.support.ts";
+import { type BrokerCopy, catalogue, deletedRange, missingOf } from "./catalogue.ts";
+import { missingText } from "./missing.ts";
 
 const cluster = new TestCluster();
 for (const id of [1, 2, 3]) cluster.join(id);

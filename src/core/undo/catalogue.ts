@@ -1,12 +1,12 @@
 // Decides from the controller's notes and the brokers' copies what can be restored, and from which copies.
 
-import { type OffsetRange, subtractRanges } from "../base/offset-ranges.js";
-import { type Uuid, uuidToBytes } from "../base/uuid.js";
-import { ConfigResource, type MetadataImage } from "../metadata/image.js";
-import { PROTECTED } from "../metadata/protection.js";
-import { type DeletedTopic, type FinalState, notesIn, readNote } from "../metadata/undo-notes.js";
-import type { UndoResponse } from "./context.js";
-import type { MissingRecords } from "./missing.js";
+import { type OffsetRange, subtractRanges } from "../base/offset-ranges.ts";
+import { type Uuid, uuidToBytes } from "../base/uuid.ts";
+import { ConfigResource, type MetadataImage } from "../metadata/image.ts";
+import { PROTECTED } from "../metadata/protection.ts";
+import { type DeletedTopic, type FinalState, notesIn, readNote } from "../metadata/undo-notes.ts";
+import type { UndoResponse } from "./context.ts";
+import type { MissingRecords } from "./missing.ts";
 
 export type CopyReport = NonNullable<UndoResponse["kept"]>["copies"][number];
 export type BrokerCopy = CopyReport & { readonly brokerId: number };

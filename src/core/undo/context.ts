@@ -1,15 +1,15 @@
-import { sleep, type Task, TaskRunner, wait } from "../base/tasks.js";
-import type { ControllerChannel } from "../client/controller-channel.js";
-import type { CallHandler } from "../client/peer-link.js";
-import type { MetadataImage } from "../metadata/image.js";
-import type { ConfigsByResource } from "../metadata/undo-notes.js";
-import type { Ports } from "../ports/index.js";
-import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../protocol/errors.js";
-import type { ReplicaManager } from "../replication/replica-manager.js";
-import type { KeptData } from "../storage/kept/kept-data.js";
-import { BrokerLinks } from "../transactions/broker-links.js";
-import { UndoError } from "./errors.js";
+import { sleep, type Task, TaskRunner, wait } from "../base/tasks.ts";
+import type { ControllerChannel } from "../client/controller-channel.ts";
+import type { CallHandler } from "../client/peer-link.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { ConfigsByResource } from "../metadata/undo-notes.ts";
+import type { Ports } from "../ports/index.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../protocol/errors.ts";
+import type { ReplicaManager } from "../replication/replica-manager.ts";
+import type { KeptData } from "../storage/kept/kept-data.ts";
+import { BrokerLinks } from "../transactions/broker-links.ts";
+import { UndoError } from "./errors.ts";
 
 type Carrier = typeof Apis.DescribeCluster;
 export type UndoRequest = RequestOf<Carrier>;

@@ -1,4 +1,4 @@
-import { ErrorCode } from "../protocol/errors.js";
+import { ErrorCode } from "../protocol/errors.ts";
 
 /** An operating error that ends a step of an undo. Its message is for the user. */
 export class UndoError extends Error {

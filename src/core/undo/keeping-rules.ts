@@ -1,10 +1,10 @@
-import { type Uuid, ZERO_UUID } from "../base/uuid.js";
-import type { NodeConfig } from "../config/node-config.js";
-import { topicSettings } from "../config/settings.js";
-import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.js";
-import { isInternalTopic } from "../metadata/coordinator-types.js";
-import { ConfigResource, type MetadataImage } from "../metadata/image.js";
-import { ImageConfigs } from "../metadata/image-configs.js";
+import { type Uuid, ZERO_UUID } from "../base/uuid.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { topicSettings } from "../config/settings.ts";
+import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
+import { isInternalTopic } from "../metadata/coordinator-types.ts";
+import { ConfigResource, type MetadataImage } from "../metadata/image.ts";
+import { ImageConfigs } from "../metadata/image-configs.ts";
 import {
   type Deed,
   defaultsSubject,
@@ -13,14 +13,14 @@ import {
   readNote,
   restoresIn,
   UNDO_WINDOW,
-} from "../metadata/undo-notes.js";
-import { type SizeAndAge, sizeAndAgeOf } from "../storage/deletion/retention-limits.js";
-import { METADATA_TOPIC } from "../storage/files/file-names.js";
-import type { KeepingRules, KeptSource } from "../storage/kept/kept-source.js";
-import type { LogConfig } from "../storage/log-config.js";
-import type { LogContext } from "../storage/log-context.js";
-import type { CopyFacts, TopicStanding } from "../storage/retained/fate.js";
-import type { StoredCopy } from "../storage/retained/retained-copy.js";
+} from "../metadata/undo-notes.ts";
+import { type SizeAndAge, sizeAndAgeOf } from "../storage/deletion/retention-limits.ts";
+import { METADATA_TOPIC } from "../storage/files/file-names.ts";
+import type { KeepingRules, KeptSource } from "../storage/kept/kept-source.ts";
+import type { LogConfig } from "../storage/log-config.ts";
+import type { LogContext } from "../storage/log-context.ts";
+import type { CopyFacts, TopicStanding } from "../storage/retained/fate.ts";
+import type { StoredCopy } from "../storage/retained/retained-copy.ts";
 
 /** The part of `ReplicaManager` that the rules use. */
 interface Replicas {

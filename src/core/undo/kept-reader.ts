@@ -1,6 +1,6 @@
-import { type Task, wait } from "../base/tasks.js";
-import type { Uuid } from "../base/uuid.js";
-import { DiskError } from "../ports/index.js";
+import { type Task, wait } from "../base/tasks.ts";
+import type { Uuid } from "../base/uuid.ts";
+import { DiskError } from "../ports/index.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -9,14 +9,14 @@ import {
   computeCrc,
   crc,
   lastOffset,
-} from "../protocol/records/batch.js";
-import type { KeptRecords } from "../replication/tiers/tier-manager.js";
-import type { KeptCopy, KeptSegment } from "../storage/kept/kept-copy.js";
-import { coveredFrom, segmentsOf } from "../storage/kept/kept-source.js";
-import type { Log } from "../storage/log.js";
-import type { CopyReport, LackReport } from "./catalogue.js";
-import type { UndoContext } from "./context.js";
-import { UndoError } from "./errors.js";
+} from "../protocol/records/batch.ts";
+import type { KeptRecords } from "../replication/tiers/tier-manager.ts";
+import type { KeptCopy, KeptSegment } from "../storage/kept/kept-copy.ts";
+import { coveredFrom, segmentsOf } from "../storage/kept/kept-source.ts";
+import type { Log } from "../storage/log.ts";
+import type { CopyReport, LackReport } from "./catalogue.ts";
+import type { UndoContext } from "./context.ts";
+import { UndoError } from "./errors.ts";
 
 const READ_BYTES = 1048576;
 /** Number of files in which the position of the last read is remembered. */

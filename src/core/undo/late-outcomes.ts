@@ -1,8 +1,8 @@
-import type { Uuid } from "../base/uuid.js";
-import { type DeletedTopic, outcomeSubject, readNote } from "../metadata/undo-notes.js";
-import type { TransactionFields } from "../transactions/transaction.js";
-import type { UndoContext, UndoRequest } from "./context.js";
-import { UndoError } from "./errors.js";
+import type { Uuid } from "../base/uuid.ts";
+import { type DeletedTopic, outcomeSubject, readNote } from "../metadata/undo-notes.ts";
+import type { TransactionFields } from "../transactions/transaction.ts";
+import type { UndoContext, UndoRequest } from "./context.ts";
+import { UndoError } from "./errors.ts";
 
 /** Time after a deletion in which a transaction may still have begun on the old topic, in ms. */
 const LAG_MS = 10_000;

@@ -1,4 +1,4 @@
-import { type OffsetRange, offsetsText } from "../base/offset-ranges.js";
+import { type OffsetRange, offsetsText } from "../base/offset-ranges.ts";
 
 /** What a restore does not bring back of one partition. */
 export interface MissingRecords {

@@ -1,7 +1,7 @@
-import { concatBytes } from "../base/bytes.js";
-import { attempt, type Task, wait } from "../base/tasks.js";
-import { outcomeSubject, type RestorePlan, readNote } from "../metadata/undo-notes.js";
-import { ErrorCode } from "../protocol/errors.js";
+import { concatBytes } from "../base/bytes.ts";
+import { attempt, type Task, wait } from "../base/tasks.ts";
+import { outcomeSubject, type RestorePlan, readNote } from "../metadata/undo-notes.ts";
+import { ErrorCode } from "../protocol/errors.ts";
 import {
   baseOffset,
   batchesIn,
@@ -10,16 +10,16 @@ import {
   producerId,
   recordCount,
   setBaseOffset,
-} from "../protocol/records/batch.js";
-import { buildEndTransactionMarker } from "../protocol/records/control.js";
-import type { Partition } from "../replication/partition.js";
-import type { KeptRecords } from "../replication/tiers/tier-manager.js";
-import type { Log } from "../storage/log.js";
-import type { ProducerEntry } from "../storage/producers/producer-state.js";
-import { cutBatch, emptyBatch } from "./batches.js";
-import type { Source } from "./catalogue.js";
-import type { UndoContext } from "./context.js";
-import { UndoError } from "./errors.js";
+} from "../protocol/records/batch.ts";
+import { buildEndTransactionMarker } from "../protocol/records/control.ts";
+import type { Partition } from "../replication/partition.ts";
+import type { KeptRecords } from "../replication/tiers/tier-manager.ts";
+import type { Log } from "../storage/log.ts";
+import type { ProducerEntry } from "../storage/producers/producer-state.ts";
+import { cutBatch, emptyBatch } from "./batches.ts";
+import type { Source } from "./catalogue.ts";
+import type { UndoContext } from "./context.ts";
+import { UndoError } from "./errors.ts";
 
 /** Most bytes in one append, so that small segments keep about their size. */
 const APPEND_BYTES = 65536;

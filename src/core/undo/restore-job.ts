@@ -1,15 +1,15 @@
-import { subtractRanges } from "../base/offset-ranges.js";
-import { attempt, type Task } from "../base/tasks.js";
-import { type Uuid, ZERO_UUID } from "../base/uuid.js";
-import { usableTopicConfigs } from "../config/settings.js";
-import { GROUP_COORDINATOR } from "../metadata/coordinator-types.js";
-import { type RestorePlan, readNote } from "../metadata/undo-notes.js";
-import { ErrorCode } from "../protocol/errors.js";
-import { type Entry, type KeptRange, missingOf } from "./catalogue.js";
-import type { UndoContext } from "./context.js";
-import { UndoError } from "./errors.js";
-import { type MissingRecords, missingText } from "./missing.js";
-import { type Survey, survey } from "./survey.js";
+import { subtractRanges } from "../base/offset-ranges.ts";
+import { attempt, type Task } from "../base/tasks.ts";
+import { type Uuid, ZERO_UUID } from "../base/uuid.ts";
+import { usableTopicConfigs } from "../config/settings.ts";
+import { GROUP_COORDINATOR } from "../metadata/coordinator-types.ts";
+import { type RestorePlan, readNote } from "../metadata/undo-notes.ts";
+import { ErrorCode } from "../protocol/errors.ts";
+import { type Entry, type KeptRange, missingOf } from "./catalogue.ts";
+import type { UndoContext } from "./context.ts";
+import { UndoError } from "./errors.ts";
+import { type MissingRecords, missingText } from "./missing.ts";
+import { type Survey, survey } from "./survey.ts";
 
 /** Time without progress after which a restore gives up, in ms. */
 const PATIENCE_MS = 45_000;

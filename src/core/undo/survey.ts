@@ -1,10 +1,10 @@
-import type { Task } from "../base/tasks.js";
-import { type Uuid, ZERO_UUID } from "../base/uuid.js";
-import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
-import { notesIn } from "../metadata/undo-notes.js";
-import { type BrokerCopy, catalogue, type Entry, type LackReport } from "./catalogue.js";
-import type { UndoContext } from "./context.js";
-import { UndoError } from "./errors.js";
+import type { Task } from "../base/tasks.ts";
+import { type Uuid, ZERO_UUID } from "../base/uuid.ts";
+import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.ts";
+import { notesIn } from "../metadata/undo-notes.ts";
+import { type BrokerCopy, catalogue, type Entry, type LackReport } from "./catalogue.ts";
+import type { UndoContext } from "./context.ts";
+import { UndoError } from "./errors.ts";
 
 /** Number of times that a broker whose metadata is behind is asked again, and the time between, in ms. */
 const LAGGING = { attempts: 40, pauseMs: 50 };

@@ -1,16 +1,16 @@
 // Sets up a running cluster as its compose file says, and reports the result.
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
-import { javaSettings } from "../../cluster/security/cluster-security.js";
-import { formatProperties } from "../../core/config/properties.js";
-import { DISTRIBUTION } from "../../runtime/distribution.js";
-import type { ReadyCluster } from "../options.js";
-import { ClusterSeed } from "../seed/cluster-seed.js";
-import { temporaryFile } from "../switching/container-files.js";
-import { applyRegistryVariables } from "../switching/registry-variables.js";
-import type { ComposeCluster } from "./compose-cluster.js";
-import { showCommand } from "./step-effects.js";
+import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.ts";
+import { javaSettings } from "../../cluster/security/cluster-security.ts";
+import { formatProperties } from "../../core/config/properties.ts";
+import { DISTRIBUTION } from "../../runtime/distribution.ts";
+import type { ReadyCluster } from "../options.ts";
+import { ClusterSeed } from "../seed/cluster-seed.ts";
+import { temporaryFile } from "../switching/container-files.ts";
+import { applyRegistryVariables } from "../switching/registry-variables.ts";
+import type { ComposeCluster } from "./compose-cluster.ts";
+import { showCommand } from "./step-effects.ts";
 
 interface Report {
   /** Receives what was made. */

@@ -1,11 +1,11 @@
 // Finds the services that are brokers, and their configs.
-import { parseProperties } from "../../core/config/properties.js";
-import { configFiles } from "../switching/image-config-files.js";
-import { KafkaConfig } from "../switching/kafka-config.js";
-import { redpandaConfig } from "./redpanda-service.js";
-import type { Service } from "./services.js";
-import { isComputed } from "./shell-words.js";
-import { startsServer } from "./step-effects.js";
+import { parseProperties } from "../../core/config/properties.ts";
+import { configFiles } from "../switching/image-config-files.ts";
+import { KafkaConfig } from "../switching/kafka-config.ts";
+import { redpandaConfig } from "./redpanda-service.ts";
+import type { Service } from "./services.ts";
+import { isComputed } from "./shell-words.ts";
+import { startsServer } from "./step-effects.ts";
 
 const KAFKA_IMAGE = /(^|\/)(kafka|kafka-native|cp-kafka|cp-enterprise-kafka|cp-server|confluent-local|holdfast)(:|@|$)/;
 const BROKER_CONFIGS = ["advertised.listeners", "listeners", "advertised.host.name", "process.roles"];

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Failure } from "../../runtime/failure.js";
-import { type ComposeCluster, type ComposeClusters, readComposeClusters } from "./compose-cluster.js";
-import { interpolate } from "./interpolation.js";
+import { Failure } from "../../runtime/failure.ts";
+import { type ComposeCluster, type ComposeClusters, readComposeClusters } from "./compose-cluster.ts";
+import { interpolate } from "./interpolation.ts";
 
 function clusterIn(...files: Parameters<typeof clustersIn>): ComposeCluster & Pick<ComposeClusters, "notes"> {
   const { clusters, notes } = clustersIn(...files);

@@ -1,10 +1,10 @@
 // Finds the clusters that compose files describe.
 
 import { posix } from "node:path";
-import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { LISTENER_CONFIG } from "../switching/kafka-config.js";
-import { type OriginalBroker, type Replacement, replaceBrokers } from "../switching/replaced-brokers.js";
+import { MAX_LOCAL_BROKERS } from "../../cluster/local-cluster-options.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { LISTENER_CONFIG } from "../switching/kafka-config.ts";
+import { type OriginalBroker, type Replacement, replaceBrokers } from "../switching/replaced-brokers.ts";
 import {
   brokersAmong,
   hasBrokerConfigs,
@@ -12,14 +12,14 @@ import {
   isController,
   type KafkaService,
   withConfig,
-} from "./brokers.js";
-import type { Variables } from "./interpolation.js";
-import { clusterAt, clustersOf, LOCAL_HOST, type Members } from "./membership.js";
-import { type Project, readProject } from "./project.js";
-import { redpandaOptions } from "./redpanda-service.js";
-import { type Service, servicesOf } from "./services.js";
-import { readSetup, Setup } from "./setup.js";
-import { effectOf, splitAddresses } from "./step-effects.js";
+} from "./brokers.ts";
+import type { Variables } from "./interpolation.ts";
+import { clusterAt, clustersOf, LOCAL_HOST, type Members } from "./membership.ts";
+import { type Project, readProject } from "./project.ts";
+import { redpandaOptions } from "./redpanda-service.ts";
+import { type Service, servicesOf } from "./services.ts";
+import { readSetup, Setup } from "./setup.ts";
+import { effectOf, splitAddresses } from "./step-effects.ts";
 
 const REGISTRY_IMAGE = /schema-registry(:|@|$)/;
 const CONFIG_FILE = /\.(properties|conf|config|ya?ml|sh|jar)$/;

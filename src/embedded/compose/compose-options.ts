@@ -1,6 +1,6 @@
 // The option `compose` of the embedded API.
-import type { ClusterPlan } from "../../cluster/plan.js";
-import { HoldfastError } from "../error.js";
+import type { ClusterPlan } from "../../cluster/plan.ts";
+import { HoldfastError } from "../error.ts";
 import {
   type ClusterOptions,
   checkStrings,
@@ -8,10 +8,10 @@ import {
   isPlainObject,
   type ResolvedOptions,
   resolveOptions,
-} from "../options.js";
-import { requireFields } from "../secure-options.js";
-import { applyCluster } from "./apply-cluster.js";
-import { type ComposeCluster, onFreePorts, readComposeClusters } from "./compose-cluster.js";
+} from "../options.ts";
+import { requireFields } from "../secure-options.ts";
+import { applyCluster } from "./apply-cluster.ts";
+import { type ComposeCluster, onFreePorts, readComposeClusters } from "./compose-cluster.ts";
 
 const SUBJECT = "The option `compose`";
 const CONFLICTS = ["brokers", "brokerIds", "from", "dataDir", "kafkaConfig", "container"] as const;

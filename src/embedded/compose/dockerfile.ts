@@ -1,8 +1,8 @@
 // Reads what a service's Dockerfile adds to its base image.
 import { basename, posix, resolve } from "node:path";
-import { isFile, type Mount } from "../switching/container-files.js";
-import { type Fields, mappingOf, readText } from "./fields.js";
-import { expandWord, splitCommands, splitWords } from "./shell-words.js";
+import { isFile, type Mount } from "../switching/container-files.ts";
+import { type Fields, mappingOf, readText } from "./fields.ts";
+import { expandWord, splitCommands, splitWords } from "./shell-words.ts";
 
 export interface BuiltImage {
   base: string;

@@ -1,8 +1,8 @@
 // Parses and merges the YAML documents of compose files.
 import { isNode, isScalar, parseAllDocuments, visit } from "yaml";
-import { Failure, messageOf } from "../../runtime/failure.js";
-import { isPlainObject } from "../options.js";
-import { type Fields, fieldsOf, readText } from "./fields.js";
+import { Failure, messageOf } from "../../runtime/failure.ts";
+import { isPlainObject } from "../options.ts";
+import { type Fields, fieldsOf, readText } from "./fields.ts";
 
 /** Anchors that refer to each other multiply a file's size. */
 const MAX_VALUES = 200_000;

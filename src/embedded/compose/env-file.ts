@@ -1,7 +1,7 @@
 // Node's `parseEnv` knows neither `NAME: VALUE` nor variables, and its result does not show which quotes a value had.
-import { Failure } from "../../runtime/failure.js";
-import { readText } from "./fields.js";
-import { interpolate, type Variables } from "./interpolation.js";
+import { Failure } from "../../runtime/failure.ts";
+import { readText } from "./fields.ts";
+import { interpolate, type Variables } from "./interpolation.ts";
 
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$", "\\": "\\", '"': '"' };
 

@@ -1,8 +1,8 @@
 // The values of a compose file, which are not validated.
 import { readFileSync } from "node:fs";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
-import { isPlainObject } from "../options.js";
+import { decodeTextFile } from "../../core/config/file-text.ts";
+import { Failure, messageOf } from "../../runtime/failure.ts";
+import { isPlainObject } from "../options.ts";
 
 export type Fields = Record<string, unknown>;
 

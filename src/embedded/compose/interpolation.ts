@@ -1,4 +1,4 @@
-import { Failure } from "../../runtime/failure.js";
+import { Failure } from "../../runtime/failure.ts";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 

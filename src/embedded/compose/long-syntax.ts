@@ -1,10 +1,10 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
-import { Failure } from "../../runtime/failure.js";
-import { isPlainObject } from "../options.js";
-import { type Fields, fieldsOf, listOf, mappingOf } from "./fields.js";
-import type { Variables } from "./interpolation.js";
-import { splitWords } from "./shell-words.js";
+import { Failure } from "../../runtime/failure.ts";
+import { isPlainObject } from "../options.ts";
+import { type Fields, fieldsOf, listOf, mappingOf } from "./fields.ts";
+import type { Variables } from "./interpolation.ts";
+import { splitWords } from "./shell-words.ts";
 
 export const HOOKS: readonly string[] = ["pre_start", "post_start"];
 

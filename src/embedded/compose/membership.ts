@@ -1,6 +1,6 @@
 // Decides which brokers form a cluster, and which cluster an address belongs to.
-import type { KafkaService } from "./brokers.js";
-import type { Service } from "./services.js";
+import type { KafkaService } from "./brokers.ts";
+import type { Service } from "./services.ts";
 
 export const LOCAL_HOST: RegExp = /^(localhost|127\..*|0\.0\.0\.0|)$/;
 /** Images whose node forms its own cluster unless it is given a quorum. */

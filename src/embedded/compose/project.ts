@@ -1,14 +1,14 @@
 // Reads compose files as `docker compose config` does. project.test.ts compares the two.
 import { existsSync } from "node:fs";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
-import { Failure } from "../../runtime/failure.js";
-import { isPlainObject } from "../options.js";
-import { isFile } from "../switching/container-files.js";
-import { type ComposeDocument, merge, readDocuments } from "./documents.js";
-import { readEnvFile } from "./env-file.js";
-import { type Fields, fieldsOf, listOf } from "./fields.js";
-import { interpolate, type Variables } from "./interpolation.js";
-import { HOOKS, inLongSyntax } from "./long-syntax.js";
+import { Failure } from "../../runtime/failure.ts";
+import { isPlainObject } from "../options.ts";
+import { isFile } from "../switching/container-files.ts";
+import { type ComposeDocument, merge, readDocuments } from "./documents.ts";
+import { readEnvFile } from "./env-file.ts";
+import { type Fields, fieldsOf, listOf } from "./fields.ts";
+import { interpolate, type Variables } from "./interpolation.ts";
+import { HOOKS, inLongSyntax } from "./long-syntax.ts";
 
 const DEFAULT_FILES = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 const OVERRIDE_FILES = ["compose", "docker-compose"].flatMap((name) => [

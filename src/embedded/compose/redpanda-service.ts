@@ -1,9 +1,9 @@
 // Collects the settings of a Redpanda service from its files and its command.
 import { parseArgs } from "node:util";
 import { parseDocument } from "yaml";
-import { type Fields, fieldsOf, listOf } from "./fields.js";
-import type { Service } from "./services.js";
-import { startsServer } from "./step-effects.js";
+import { type Fields, fieldsOf, listOf } from "./fields.ts";
+import type { Service } from "./services.ts";
+import { startsServer } from "./step-effects.ts";
 
 const WITH_VALUE = "set node-id seeds kafka-addr advertise-kafka-addr schema-registry-addr config";
 /** Options and settings for the process and its other servers. */

@@ -1,8 +1,8 @@
 // Lists the commands that a service would run. They were written for a container, so they are only read.
 import { posix } from "node:path";
-import { Failure } from "../../runtime/failure.js";
-import type { ContainerFiles } from "../switching/container-files.js";
-import { expandWord, isComputed, type ShellCommand, splitCommands } from "./shell-words.js";
+import { Failure } from "../../runtime/failure.ts";
+import type { ContainerFiles } from "../switching/container-files.ts";
+import { expandWord, isComputed, type ShellCommand, splitCommands } from "./shell-words.ts";
 
 const MAX_COMMANDS = 20_000;
 const MAX_DEPTH = 20;

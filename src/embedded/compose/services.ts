@@ -1,14 +1,14 @@
 // What a service's container would have: its variables, ports, files and commands.
 import { existsSync, readdirSync } from "node:fs";
-import { Failure } from "../../runtime/failure.js";
-import { ContainerFiles, isFile, type Mount } from "../switching/container-files.js";
-import { readBuild } from "./dockerfile.js";
-import { merge } from "./documents.js";
-import { type Fields, fieldsOf, listOf } from "./fields.js";
-import type { Project } from "./project.js";
-import { ScriptSteps, type Step } from "./script-steps.js";
-import { splitWords } from "./shell-words.js";
-import { showCommand } from "./step-effects.js";
+import { Failure } from "../../runtime/failure.ts";
+import { ContainerFiles, isFile, type Mount } from "../switching/container-files.ts";
+import { readBuild } from "./dockerfile.ts";
+import { merge } from "./documents.ts";
+import { type Fields, fieldsOf, listOf } from "./fields.ts";
+import type { Project } from "./project.ts";
+import { ScriptSteps, type Step } from "./script-steps.ts";
+import { splitWords } from "./shell-words.ts";
+import { showCommand } from "./step-effects.ts";
 
 /** Bitnami's image runs the scripts in this folder. */
 const INIT_FOLDER = "/docker-entrypoint-initdb.d";

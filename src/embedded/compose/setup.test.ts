@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { servicesOf } from "./services.js";
-import { readSetup, Setup } from "./setup.js";
-import { expandWord, splitCommands, splitWords } from "./shell-words.js";
+import { servicesOf } from "./services.ts";
+import { readSetup, Setup } from "./setup.ts";
+import { expandWord, splitCommands, splitWords } from "./shell-words.ts";
 
 const CREATE = "kafka-topics.sh --bootstrap-server $BROKER --create --topic";
 

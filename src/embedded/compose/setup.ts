@@ -1,10 +1,10 @@
 // What the services' scripts set up in a cluster.
 
-import { listedTopics } from "../seed/listed-topics.js";
-import type { SeedTopic } from "../seed/seed-file.js";
-import { hasKafkaImage } from "./brokers.js";
-import type { Service } from "./services.js";
-import { type Effect, effectOf, showCommand, splitAddresses } from "./step-effects.js";
+import { listedTopics } from "../seed/listed-topics.ts";
+import type { SeedTopic } from "../seed/seed-file.ts";
+import { hasKafkaImage } from "./brokers.ts";
+import type { Service } from "./services.ts";
+import { type Effect, effectOf, showCommand, splitAddresses } from "./step-effects.ts";
 
 const FOR_KAFKA = /\b(kafka-(topics|configs|acls|[\w-]*producer)|rpk|k(afka)?cat)\b|\/subjects\/|topic/i;
 

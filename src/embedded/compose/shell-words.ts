@@ -1,5 +1,5 @@
 // Splits a script into commands and words. Nothing is run, and whatever a shell would compute stays as it is written.
-import type { Variables } from "./interpolation.js";
+import type { Variables } from "./interpolation.ts";
 
 const SUBSTITUTION = /\$\((?:[^()]|\([^()]*\))*\)|\$\{[^{}]*\}|`[^`]*`/.source;
 const QUOTED = /'[^']*'|"(?:\\.|[^"\\])*"|\\./s.source;

@@ -1,9 +1,9 @@
 // Decides what a command in a service's script does to the cluster.
 import { parseArgs } from "node:util";
-import { isTopicName } from "../../admin/topics/topic-spec.js";
-import type { SeedTopic } from "../seed/seed-file.js";
-import type { Step } from "./script-steps.js";
-import { isComputed } from "./shell-words.js";
+import { isTopicName } from "../../admin/topics/topic-spec.ts";
+import type { SeedTopic } from "../seed/seed-file.ts";
+import type { Step } from "./script-steps.ts";
+import { isComputed } from "./shell-words.ts";
 
 /** Programs that wait, print, or do what a local cluster does itself. */
 const HARMLESS =

@@ -1,10 +1,10 @@
-import { TaskQueue } from "../../cluster/task-queue.js";
-import { afterAwakeMs } from "../../runtime/time/awake-time.js";
-import { WAIT_TIMEOUT_MS } from "../default-timeout.js";
-import { HoldfastError } from "../error.js";
-import type { HoldfastEvent } from "../events.js";
-import type { Holdfast } from "../holdfast.js";
-import { invalidValue } from "../options.js";
+import { TaskQueue } from "../../cluster/task-queue.ts";
+import { afterAwakeMs } from "../../runtime/time/awake-time.ts";
+import { WAIT_TIMEOUT_MS } from "../default-timeout.ts";
+import { HoldfastError } from "../error.ts";
+import type { HoldfastEvent } from "../events.ts";
+import type { Holdfast } from "../holdfast.ts";
+import { invalidValue } from "../options.ts";
 
 /** Returns a cluster's events one at a time, so that a slow caller causes no backlog. */
 export class EventReader {

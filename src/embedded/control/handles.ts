@@ -1,12 +1,12 @@
-import type { BrokerHandle } from "../broker-handle.js";
-import type { ConnectedCluster } from "../connected-cluster.js";
-import type { Fault } from "../faults.js";
-import type { Holdfast } from "../holdfast.js";
-import type { HeldRequest, Hold } from "../holds.js";
-import type { Namespace } from "../namespace.js";
-import { invalidValue } from "../options.js";
-import type { Snapshot } from "../snapshot.js";
-import type { EventReader } from "./event-reader.js";
+import type { BrokerHandle } from "../broker-handle.ts";
+import type { ConnectedCluster } from "../connected-cluster.ts";
+import type { Fault } from "../faults.ts";
+import type { Holdfast } from "../holdfast.ts";
+import type { HeldRequest, Hold } from "../holds.ts";
+import type { Namespace } from "../namespace.ts";
+import { invalidValue } from "../options.ts";
+import type { Snapshot } from "../snapshot.ts";
+import type { EventReader } from "./event-reader.ts";
 
 /** The objects that a handle can refer to, by kind. */
 export interface Targets {

@@ -1,16 +1,16 @@
 // The methods of the control protocol (docs/guide/control.md).
 
-import { parseTopicSpec } from "../../admin/topics/topic-spec.js";
-import type { BrokerHandle } from "../broker-handle.js";
-import { formatValue, HoldfastError } from "../error.js";
-import type { Fault } from "../faults.js";
-import { Holdfast } from "../holdfast.js";
-import { invalidValue, isPlainObject } from "../options.js";
-import type { TopicRecord } from "../records.js";
-import type { Snapshot } from "../snapshot.js";
-import { EventReader } from "./event-reader.js";
-import type { Handles, Kind, Targets } from "./handles.js";
-import { decodeRecords, encodeRecord, withoutNulls } from "./wire-records.js";
+import { parseTopicSpec } from "../../admin/topics/topic-spec.ts";
+import type { BrokerHandle } from "../broker-handle.ts";
+import { formatValue, HoldfastError } from "../error.ts";
+import type { Fault } from "../faults.ts";
+import { Holdfast } from "../holdfast.ts";
+import { invalidValue, isPlainObject } from "../options.ts";
+import type { TopicRecord } from "../records.ts";
+import type { Snapshot } from "../snapshot.ts";
+import { EventReader } from "./event-reader.ts";
+import type { Handles, Kind, Targets } from "./handles.ts";
+import { decodeRecords, encodeRecord, withoutNulls } from "./wire-records.ts";
 
 /** New methods, parameters and fields do not change the version. */
 export const PROTOCOL_VERSION = 1;

@@ -1,11 +1,11 @@
-import { messageOf } from "../../runtime/failure.js";
-import { asHoldfastError, formatValue, HoldfastError, shortened } from "../error.js";
-import { Holdfast } from "../holdfast.js";
-import { invalidValue, isPlainObject } from "../options.js";
-import { withTimeLeft } from "../waiting/test-time.js";
-import { Handles } from "./handles.js";
-import { METHODS, type Method, ROOT_METHODS } from "./methods.js";
-import { withoutNulls } from "./wire-records.js";
+import { messageOf } from "../../runtime/failure.ts";
+import { asHoldfastError, formatValue, HoldfastError, shortened } from "../error.ts";
+import { Holdfast } from "../holdfast.ts";
+import { invalidValue, isPlainObject } from "../options.ts";
+import { withTimeLeft } from "../waiting/test-time.ts";
+import { Handles } from "./handles.ts";
+import { METHODS, type Method, ROOT_METHODS } from "./methods.ts";
+import { withoutNulls } from "./wire-records.ts";
 
 /** The error codes of JSON-RPC 2.0. */
 const RpcCode = { parse: -32700, request: -32600, method: -32601, params: -32602, internal: -32603, failed: -32000 };

@@ -1,7 +1,7 @@
 // Records as JSON. Bindings serialize objects themselves, because JavaScript would round long numbers.
 
-import { invalidValue, isPlainObject } from "../options.js";
-import { decodedFields, listHeaders, type NewRecord, type TopicRecord } from "../records.js";
+import { invalidValue, isPlainObject } from "../options.ts";
+import { decodedFields, listHeaders, type NewRecord, type TopicRecord } from "../records.ts";
 
 const FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 

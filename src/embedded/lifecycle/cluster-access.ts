@@ -1,8 +1,8 @@
-import type { Admin } from "../../admin/admin.js";
-import type { BrokerViews } from "../../admin/broker-views.js";
-import type { RegistryAccess } from "../../admin/registry/registry-access.js";
-import type { EventLog } from "../events.js";
-import type { FaultHistory } from "../waiting/fault-history.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { BrokerViews } from "../../admin/broker-views.ts";
+import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import type { EventLog } from "../events.ts";
+import type { FaultHistory } from "../waiting/fault-history.ts";
 
 /** The queries that a wait sends to the brokers. */
 export type WaitViews = Pick<BrokerViews, "any" | "link" | "partition">;

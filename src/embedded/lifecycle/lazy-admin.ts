@@ -1,6 +1,6 @@
-import { Admin } from "../../admin/admin.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import { closableRuntime } from "../../cluster/awake-runtime.js";
+import { Admin } from "../../admin/admin.ts";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import { closableRuntime } from "../../cluster/awake-runtime.ts";
 
 /** An admin client that connects at its first use, and again after `close` or a failed attempt. */
 export class LazyAdmin {

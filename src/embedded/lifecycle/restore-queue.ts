@@ -1,5 +1,5 @@
-import { TaskQueue } from "../../cluster/task-queue.js";
-import { Failure } from "../../runtime/failure.js";
+import { TaskQueue } from "../../cluster/task-queue.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /** The failure of a call that was in progress when a restore began. */
 export class RestoredFailure extends Failure {

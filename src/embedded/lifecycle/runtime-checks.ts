@@ -1,7 +1,7 @@
 import { access } from "node:fs/promises";
-import { setImmediate, setTimeout } from "../../runtime/time/real-time.js";
-import { HoldfastError } from "../error.js";
-import type { ResolvedOptions } from "../options.js";
+import { setImmediate, setTimeout } from "../../runtime/time/real-time.ts";
+import { HoldfastError } from "../error.ts";
+import type { ResolvedOptions } from "../options.ts";
 
 /** Number of event loop turns, which take far longer than the shortest timer. */
 const MAX_TURNS = 20_000;

@@ -1,8 +1,8 @@
-import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
-import type { LocalCluster } from "../../cluster/local-cluster.js";
-import { withHoldfastErrors } from "../error.js";
-import { type ClusterOptions, invalidValue, type ResolvedOptions, resolveOptions, withSnapshot } from "../options.js";
-import type { ClusterSeed } from "../seed/cluster-seed.js";
+import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.ts";
+import type { LocalCluster } from "../../cluster/local-cluster.ts";
+import { withHoldfastErrors } from "../error.ts";
+import { type ClusterOptions, invalidValue, type ResolvedOptions, resolveOptions, withSnapshot } from "../options.ts";
+import type { ClusterSeed } from "../seed/cluster-seed.ts";
 
 export type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
 
@@ -10,17 +10,17 @@ export type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
 export async function loadOptions(given: ClusterOptions): Promise<ResolvedOptions> {
   const options = await withSnapshot(given);
   if (options?.compose !== undefined) {
-    const { resolveWithCompose } = await import("../compose/compose-options.js");
+    const { resolveWithCompose } = await import("../compose/compose-options.ts");
     return withHoldfastErrors(async () => resolveWithCompose(options));
   }
   if (options?.kafkaConfig === undefined && options?.container === undefined) return resolveOptions(options);
-  const { resolveWithKafkaConfig } = await import("../switching/kafka-options.js");
+  const { resolveWithKafkaConfig } = await import("../switching/kafka-options.ts");
   return withHoldfastErrors(async () => resolveWithKafkaConfig(options));
 }
 
 export async function loadSeed(path: unknown, options: ResolvedOptions): Promise<ClusterSeed> {
   if (typeof path !== "string" || path === "") throw invalidValue("The option `seedFile`", path, "the path of a file");
-  const { ClusterSeed } = await import("../seed/cluster-seed.js");
+  const { ClusterSeed } = await import("../seed/cluster-seed.ts");
   return withHoldfastErrors(() => ClusterSeed.load("Seed file", path, options));
 }
 
@@ -32,10 +32,10 @@ export async function startCluster(
   const replaced = options.replaced?.brokers;
   const common = { brokerIds, advertisedHost, replaced, dataDir, from, properties, readyTimeoutMs, secure };
   if (options.mode === "in-process") {
-    const { InProcessCluster } = await import("../../cluster/in-process/in-process-cluster.js");
+    const { InProcessCluster } = await import("../../cluster/in-process/in-process-cluster.ts");
     return InProcessCluster.start({ ...common, brokers, ports });
   }
-  const { DEFAULT_OPTIONS, LocalCluster } = await import("../../cluster/local-cluster.js");
+  const { DEFAULT_OPTIONS, LocalCluster } = await import("../../cluster/local-cluster.ts");
   return LocalCluster.start({
     ...DEFAULT_OPTIONS,
     ...common,

@@ -1,4 +1,4 @@
-import { clearTimeout, setTimeout } from "../../runtime/time/real-time.js";
+import { clearTimeout, setTimeout } from "../../runtime/time/real-time.ts";
 
 const REMINDER_MS = 10_000;
 

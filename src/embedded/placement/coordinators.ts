@@ -2,9 +2,9 @@ import {
   type CoordinatorType,
   GROUP_COORDINATOR,
   TRANSACTION_COORDINATOR,
-} from "../../core/metadata/coordinator-types.js";
-import { HoldfastError } from "../error.js";
-import { checkOptionNames, invalidValue, isPlainObject } from "../options.js";
+} from "../../core/metadata/coordinator-types.ts";
+import { HoldfastError } from "../error.ts";
+import { checkOptionNames, invalidValue, isPlainObject } from "../options.ts";
 
 /** A group or a transactional id, whose coordinator is meant. */
 export type CoordinatorKey = { readonly group: string } | { readonly transactionalId: string };

@@ -1,16 +1,16 @@
-import type { PartitionView } from "../../admin/broker-views.js";
-import { findCoordinator } from "../../admin/groups/groups.js";
-import { pause } from "../../admin/readiness.js";
-import { electLeaders } from "../../admin/topics/elections.js";
-import { reassign } from "../../admin/topics/reassignments.js";
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import { Failure } from "../../runtime/failure.js";
-import { servedMs } from "../../runtime/time/served-time.js";
-import { WAIT_TIMEOUT_MS } from "../default-timeout.js";
-import { HoldfastError } from "../error.js";
-import type { StartedCluster } from "../started/started-cluster.js";
-import type { ResolvedKey } from "./coordinators.js";
+import type { PartitionView } from "../../admin/broker-views.ts";
+import { findCoordinator } from "../../admin/groups/groups.ts";
+import { pause } from "../../admin/readiness.ts";
+import { electLeaders } from "../../admin/topics/elections.ts";
+import { reassign } from "../../admin/topics/reassignments.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { servedMs } from "../../runtime/time/served-time.ts";
+import { WAIT_TIMEOUT_MS } from "../default-timeout.ts";
+import { HoldfastError } from "../error.ts";
+import type { StartedCluster } from "../started/started-cluster.ts";
+import type { ResolvedKey } from "./coordinators.ts";
 
 const POLL_MS = 5;
 

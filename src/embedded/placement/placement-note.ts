@@ -1,9 +1,9 @@
-import type { Admin } from "../../admin/admin.js";
-import { configEntries } from "../../admin/configs.js";
-import { describePlacement, PLACEMENT_CONFIG, placementOf } from "../../cluster/placement.js";
-import { Failure } from "../../runtime/failure.js";
-import { clearTimeout, setTimeout } from "../../runtime/time/real-time.js";
-import { HoldfastError, type HoldfastErrorCode } from "../error.js";
+import type { Admin } from "../../admin/admin.ts";
+import { configEntries } from "../../admin/configs.ts";
+import { describePlacement, PLACEMENT_CONFIG, placementOf } from "../../cluster/placement.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { clearTimeout, setTimeout } from "../../runtime/time/real-time.ts";
+import { HoldfastError, type HoldfastErrorCode } from "../error.ts";
 
 /** Codes of the errors that may depend on the placement. The others report a wrong call. */
 const CODES: ReadonlySet<HoldfastErrorCode> = new Set(["TIMEOUT", "NOT_READY", "BROKER_DOWN", "FAILED"]);

@@ -1,17 +1,17 @@
-import type { Admin } from "../../admin/admin.js";
-import { topicExists } from "../../admin/lookups.js";
-import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.js";
-import { OutOfOrderFailure, RecordSender } from "../../admin/records/record-sender.js";
-import type { RegistryAccess } from "../../admin/registry/registry-access.js";
-import { partitionForKey } from "../../core/base/partitioner.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { AccessControl } from "../access-control.js";
-import { ClusterClient } from "../cluster-client.js";
-import type { ClusterAccess } from "../lifecycle/cluster-access.js";
-import type { Seed, SeedTopic } from "./seed-file.js";
-import { registerSchemas } from "./seed-schemas.js";
-import { recordSeeded, withoutDeleted } from "./seeded-access.js";
+import type { Admin } from "../../admin/admin.ts";
+import { topicExists } from "../../admin/lookups.ts";
+import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
+import { OutOfOrderFailure, RecordSender } from "../../admin/records/record-sender.ts";
+import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import { partitionForKey } from "../../core/base/partitioner.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { AccessControl } from "../access-control.ts";
+import { ClusterClient } from "../cluster-client.ts";
+import type { ClusterAccess } from "../lifecycle/cluster-access.ts";
+import type { Seed, SeedTopic } from "./seed-file.ts";
+import { registerSchemas } from "./seed-schemas.ts";
+import { recordSeeded, withoutDeleted } from "./seeded-access.ts";
 
 /**
  * The producer id of all seeded records, far beyond those that controllers hand out. If several
@@ -91,7 +91,7 @@ async function writeRecords(admin: Admin, topic: SeedTopic, { access, now, warn 
 
 async function encodedRecords(topic: SeedTopic, access: ClusterAccess): Promise<SeedTopic["records"]> {
   if (topic.schema === undefined && topic.keySchema === undefined) return topic.records;
-  const { recordEncoder } = await import("../../admin/registry/record-encoder.js");
+  const { recordEncoder } = await import("../../admin/registry/record-encoder.ts");
   const encode = await recordEncoder(requireRegistry(access), topic);
   return topic.records.map((record, at) => encode(record, `records[${at}] in ${topic.name}`));
 }

@@ -1,13 +1,13 @@
-import { BrokerViews } from "../../admin/broker-views.js";
-import { awakeRuntime } from "../../cluster/awake-runtime.js";
-import { bootstrapServersOf } from "../../cluster/plan.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { AccessControl } from "../access-control.js";
-import { HoldfastError } from "../error.js";
-import type { ReadyCluster } from "../options.js";
-import { RemoteAccess } from "../remote-access.js";
-import { applySeed } from "./apply-seed.js";
-import { readSeedFile, type Seed } from "./seed-file.js";
+import { BrokerViews } from "../../admin/broker-views.ts";
+import { awakeRuntime } from "../../cluster/awake-runtime.ts";
+import { bootstrapServersOf } from "../../cluster/plan.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { AccessControl } from "../access-control.ts";
+import { HoldfastError } from "../error.ts";
+import type { ReadyCluster } from "../options.ts";
+import { RemoteAccess } from "../remote-access.ts";
+import { applySeed } from "./apply-seed.ts";
+import { readSeedFile, type Seed } from "./seed-file.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 

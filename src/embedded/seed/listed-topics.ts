@@ -1,7 +1,7 @@
-import { parseAssignments } from "../../admin/topics/assignments.js";
-import { parseTopicSpec } from "../../admin/topics/topic-spec.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { SeedTopic } from "./seed-file.js";
+import { parseAssignments } from "../../admin/topics/assignments.ts";
+import { parseTopicSpec } from "../../admin/topics/topic-spec.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { SeedTopic } from "./seed-file.ts";
 
 export const TOPICS = "KAFKA_CREATE_TOPICS";
 export const SEPARATOR = "KAFKA_CREATE_TOPICS_SEPARATOR";

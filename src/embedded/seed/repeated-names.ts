@@ -1,4 +1,4 @@
-import { tokenize } from "../../schemas/json-text.js";
+import { tokenize } from "../../schemas/json-text.ts";
 
 /** An object or array that is being read. */
 interface Level {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HoldfastError } from "../error.js";
-import { parseSeed } from "./seed-file.js";
+import { HoldfastError } from "../error.ts";
+import { parseSeed } from "./seed-file.ts";
 
 const withRecord = (record: string): string => `{"topics":[{"name":"a","partitions":2,"records":[${record}]}]}`;
 

@@ -1,16 +1,16 @@
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { Acl } from "../../admin/access/acls.js";
-import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-record.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.js";
-import { parseMembers } from "../../schemas/json-text.js";
-import { formatValue, HoldfastError } from "../error.js";
-import { checkStrings, invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.js";
-import { requireFields, resolveAcl, resolveUsers } from "../secure-options.js";
-import { findRepeatedName } from "./repeated-names.js";
-import { optionalText, parseSeedSchema, type SeedSchema } from "./seed-schemas.js";
+import type { Acl } from "../../admin/access/acls.ts";
+import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-record.ts";
+import { decodeTextFile } from "../../core/config/file-text.ts";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
+import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { parseMembers } from "../../schemas/json-text.ts";
+import { formatValue, HoldfastError } from "../error.ts";
+import { checkStrings, invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.ts";
+import { requireFields, resolveAcl, resolveUsers } from "../secure-options.ts";
+import { findRepeatedName } from "./repeated-names.ts";
+import { optionalText, parseSeedSchema, type SeedSchema } from "./seed-schemas.ts";
 
 export interface SeedRecord extends RecordInput {
   /** Partition to write to; null to choose it by the key. */

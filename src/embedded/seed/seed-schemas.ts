@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import type { RegistryAccess } from "../../admin/registry/registry-access.js";
-import type { NewSchema } from "../../admin/registry/registry-reports.js";
-import { detectSchemaType, parseReference } from "../../admin/registry/schema-choice.js";
-import { decodeTextFile } from "../../core/config/file-text.js";
-import { messageOf } from "../../runtime/failure.js";
-import { parseMembers } from "../../schemas/json-text.js";
-import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
-import { HoldfastError } from "../error.js";
-import { invalidValue, isPlainObject } from "../options.js";
-import { requireFields } from "../secure-options.js";
+import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import type { NewSchema } from "../../admin/registry/registry-reports.ts";
+import { detectSchemaType, parseReference } from "../../admin/registry/schema-choice.ts";
+import { decodeTextFile } from "../../core/config/file-text.ts";
+import { messageOf } from "../../runtime/failure.ts";
+import { parseMembers } from "../../schemas/json-text.ts";
+import { COMPATIBILITY_LEVELS } from "../../schemas/levels.ts";
+import { HoldfastError } from "../error.ts";
+import { invalidValue, isPlainObject } from "../options.ts";
+import { requireFields } from "../secure-options.ts";
 
 export interface SeedSchema extends NewSchema {
   readonly subject: string;
@@ -46,7 +46,7 @@ export function parseSeedSchema(place: string, text: string, folder: string): Se
 
 /** Registers the schemas in order. A schema that its subject has or has had changes nothing. */
 export async function registerSchemas(schemas: readonly SeedSchema[], access: RegistryAccess): Promise<void> {
-  const { subjects } = new (await import("../../admin/registry/schema-registry.js")).SchemaRegistry(access);
+  const { subjects } = new (await import("../../admin/registry/schema-registry.ts")).SchemaRegistry(access);
   for (const each of schemas) {
     const { subject, compatibility } = each;
     if (await subjects.hasHad(subject, each)) continue;

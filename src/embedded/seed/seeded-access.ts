@@ -1,11 +1,11 @@
-import { type Acl, describeAcls, EVERY_ACL, formatAcl } from "../../admin/access/acls.js";
-import { ALL_BROKERS, digestOf, readDigests } from "../../admin/access/seeded-digests.js";
-import { describeUsers } from "../../admin/access/users.js";
-import type { Admin } from "../../admin/admin.js";
-import { alterConfigs } from "../../admin/configs.js";
-import { SEEDED_ACCESS } from "../../core/security/configured-access.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import type { Seed } from "./seed-file.js";
+import { type Acl, describeAcls, EVERY_ACL, formatAcl } from "../../admin/access/acls.ts";
+import { ALL_BROKERS, digestOf, readDigests } from "../../admin/access/seeded-digests.ts";
+import { describeUsers } from "../../admin/access/users.ts";
+import type { Admin } from "../../admin/admin.ts";
+import { alterConfigs } from "../../admin/configs.ts";
+import { SEEDED_ACCESS } from "../../core/security/configured-access.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import type { Seed } from "./seed-file.ts";
 
 type Access = Pick<Seed, "users" | "acls">;
 type Warn = (text: string) => void;

@@ -1,9 +1,9 @@
-import type { AccessControl } from "../access-control.js";
-import { WAIT_TIMEOUT_MS } from "../default-timeout.js";
-import { HoldfastError } from "../error.js";
-import { Logins } from "../logins.js";
-import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "../secure-options.js";
-import type { StartedCluster } from "./started-cluster.js";
+import type { AccessControl } from "../access-control.ts";
+import { WAIT_TIMEOUT_MS } from "../default-timeout.ts";
+import { HoldfastError } from "../error.ts";
+import { Logins } from "../logins.ts";
+import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "../secure-options.ts";
+import type { StartedCluster } from "./started-cluster.ts";
 
 /** The users of a started cluster, with their logins and rights. */
 export class Accounts {
@@ -55,7 +55,7 @@ export class Accounts {
   }
 
   private async accessControl(timeoutMs: number): Promise<AccessControl> {
-    const { AccessControl } = await import("../access-control.js");
+    const { AccessControl } = await import("../access-control.ts");
     const { cluster, admin, views } = this.started;
     return new AccessControl(cluster.plan, await admin.connect(), views, timeoutMs);
   }

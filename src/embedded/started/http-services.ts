@@ -1,8 +1,8 @@
-import { consoleRegistry } from "../../admin/registry/own-registry.js";
-import { openRegistryPort, type RegistryPort } from "../../cluster/registry/registry-port.js";
-import { HoldfastError } from "../error.js";
-import type { LocalOrInProcessCluster } from "../lifecycle/start-cluster.js";
-import type { ResolvedOptions } from "../options.js";
+import { consoleRegistry } from "../../admin/registry/own-registry.ts";
+import { openRegistryPort, type RegistryPort } from "../../cluster/registry/registry-port.ts";
+import { HoldfastError } from "../error.ts";
+import type { LocalOrInProcessCluster } from "../lifecycle/start-cluster.ts";
+import type { ResolvedOptions } from "../options.ts";
 
 /** The web console of a started cluster, and the ports of its schema registry. */
 export class HttpServices {
@@ -22,7 +22,7 @@ export class HttpServices {
     if (registry !== null) this.registryPorts.add(registry);
     this.registryUrl = registry?.url ?? "";
     if (consolePort === null) return;
-    const { serveConsole } = await import("../../console/server/serve.js");
+    const { serveConsole } = await import("../../console/server/serve.ts");
     const schemaRegistry = consoleRegistry([this.registryUrl], cluster.runtime);
     this.console = await serveConsole(cluster, cluster.plan.host, consolePort, { schemaRegistry });
   }
@@ -31,7 +31,7 @@ export class HttpServices {
     port: number,
     variables: Readonly<Record<string, string>>,
   ): Promise<{ url: string; warnings: string[]; close(): Promise<void> }> {
-    const { applyRegistryVariables } = await import("../switching/registry-variables.js");
+    const { applyRegistryVariables } = await import("../switching/registry-variables.ts");
     const warning = await applyRegistryVariables(this.registryUrl, variables);
     const opened = await openRegistryPort(this.cluster, port);
     if (opened === null) throw new HoldfastError("UNSUPPORTED", "This cluster has no schema registry.");

@@ -1,5 +1,5 @@
-import type { PowerLoss } from "../../cluster/faults/power-losses.js";
-import { HoldfastError } from "../error.js";
+import type { PowerLoss } from "../../cluster/faults/power-losses.ts";
+import { HoldfastError } from "../error.ts";
 import {
   checkBroker,
   createFaultHandle,
@@ -7,14 +7,14 @@ import {
   type FaultSpec,
   resolveFault,
   toClusterFaults,
-} from "../faults.js";
-import type { Hold, HoldSpec } from "../holds.js";
-import { requireIssuer } from "../logins.js";
-import { invalidValue } from "../options.js";
-import { requireInProcess } from "../time.js";
-import { describeFault } from "../waiting/fault-history.js";
-import type { StartedCluster } from "./started-cluster.js";
-import { waitUntilInSync, waitUntilServing } from "./waits.js";
+} from "../faults.ts";
+import type { Hold, HoldSpec } from "../holds.ts";
+import { requireIssuer } from "../logins.ts";
+import { invalidValue } from "../options.ts";
+import { requireInProcess } from "../time.ts";
+import { describeFault } from "../waiting/fault-history.ts";
+import type { StartedCluster } from "./started-cluster.ts";
+import { waitUntilInSync, waitUntilServing } from "./waits.ts";
 
 /** Injects and heals a started cluster's faults and holds, and notes them in its history. */
 export class InjectedFaults {
@@ -73,7 +73,7 @@ export class InjectedFaults {
   async hold(spec: HoldSpec): Promise<Hold> {
     const { cluster, runtime, brokerIds, history, placement } = this.started;
     return this.started.run(async () => {
-      const [{ checkHold, RequestHold }, ports] = await Promise.all([import("../holds.js"), runtime.recordPorts()]);
+      const [{ checkHold, RequestHold }, ports] = await Promise.all([import("../holds.ts"), runtime.recordPorts()]);
       this.started.requireRunning();
       checkHold(spec, brokerIds);
       const owner = { active: this.holds, history, placement };

@@ -1,14 +1,14 @@
-import type { Corruption, CorruptionSpec } from "../../cluster/faults/corruption.js";
-import type { PowerLoss } from "../../cluster/faults/power-losses.js";
-import { clientPortOf } from "../../cluster/plan.js";
-import type { RunningBroker } from "../../cluster/running-cluster.js";
-import type { BrokerHandle } from "../broker-handle.js";
-import { resolveCorruption } from "../corruption.js";
-import { formatValue } from "../error.js";
-import type { Fault } from "../faults.js";
-import type { InjectedFaults } from "./injected-faults.js";
-import type { StartedCluster } from "./started-cluster.js";
-import { waitUntilServing } from "./waits.js";
+import type { Corruption, CorruptionSpec } from "../../cluster/faults/corruption.ts";
+import type { PowerLoss } from "../../cluster/faults/power-losses.ts";
+import { clientPortOf } from "../../cluster/plan.ts";
+import type { RunningBroker } from "../../cluster/running-cluster.ts";
+import type { BrokerHandle } from "../broker-handle.ts";
+import { resolveCorruption } from "../corruption.ts";
+import { formatValue } from "../error.ts";
+import type { Fault } from "../faults.ts";
+import type { InjectedFaults } from "./injected-faults.ts";
+import type { StartedCluster } from "./started-cluster.ts";
+import { waitUntilServing } from "./waits.ts";
 
 /** The handle that `Holdfast.broker` returns. Its methods fail with a `HoldfastError` if the cluster was stopped. */
 export class StartedBroker implements BrokerHandle {

@@ -1,17 +1,17 @@
-import { BrokerViews } from "../../admin/broker-views.js";
-import type { ClientRuntime } from "../../admin/client/client-runtime.js";
-import { ownRegistry } from "../../admin/registry/own-registry.js";
-import { awakeRuntime } from "../../cluster/awake-runtime.js";
-import { placementOf } from "../../cluster/placement.js";
-import { ClusterClient } from "../cluster-client.js";
-import { HoldfastError } from "../error.js";
-import { EventLog } from "../events.js";
-import { LazyAdmin } from "../lifecycle/lazy-admin.js";
-import { RestoreQueue } from "../lifecycle/restore-queue.js";
-import type { LocalOrInProcessCluster } from "../lifecycle/start-cluster.js";
-import type { ResolvedOptions } from "../options.js";
-import { FaultHistory } from "../waiting/fault-history.js";
-import { waitUntilInSync } from "./waits.js";
+import { BrokerViews } from "../../admin/broker-views.ts";
+import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
+import { ownRegistry } from "../../admin/registry/own-registry.ts";
+import { awakeRuntime } from "../../cluster/awake-runtime.ts";
+import { placementOf } from "../../cluster/placement.ts";
+import { ClusterClient } from "../cluster-client.ts";
+import { HoldfastError } from "../error.ts";
+import { EventLog } from "../events.ts";
+import { LazyAdmin } from "../lifecycle/lazy-admin.ts";
+import { RestoreQueue } from "../lifecycle/restore-queue.ts";
+import type { LocalOrInProcessCluster } from "../lifecycle/start-cluster.ts";
+import type { ResolvedOptions } from "../options.ts";
+import { FaultHistory } from "../waiting/fault-history.ts";
+import { waitUntilInSync } from "./waits.ts";
 
 /** A cluster that `Holdfast.start` has started, and the connections through which all parts of the API reach it. */
 export class StartedCluster {

@@ -1,11 +1,11 @@
 // Waits until the brokers and topics of a started cluster are ready for clients.
-import { pause } from "../../admin/readiness.js";
-import type { RunningBroker } from "../../cluster/running-cluster.js";
-import { Failure } from "../../runtime/failure.js";
-import { servedMs } from "../../runtime/time/served-time.js";
-import { asHoldfastError, HoldfastError } from "../error.js";
-import { RestoredFailure } from "../lifecycle/restore-queue.js";
-import type { StartedCluster } from "./started-cluster.js";
+import { pause } from "../../admin/readiness.ts";
+import type { RunningBroker } from "../../cluster/running-cluster.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { servedMs } from "../../runtime/time/served-time.ts";
+import { asHoldfastError, HoldfastError } from "../error.ts";
+import { RestoredFailure } from "../lifecycle/restore-queue.ts";
+import type { StartedCluster } from "./started-cluster.ts";
 
 const POLL_MS = 5;
 

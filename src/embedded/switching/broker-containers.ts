@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
-import type { Holdfast } from "../holdfast.js";
-import { startHosted } from "./hosted-cluster.js";
-import { type Ignored, needsContainer, portOf, StandIn, StartedStandIn } from "./stand-in.js";
+import type { Holdfast } from "../holdfast.ts";
+import { startHosted } from "./hosted-cluster.ts";
+import { type Ignored, needsContainer, portOf, StandIn, StartedStandIn } from "./stand-in.ts";
 
 /** The ports of Kafka in the containers that these classes replace. Both lead to the main listener. */
 const PORTS = [9092, 9093];

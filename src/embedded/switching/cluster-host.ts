@@ -3,8 +3,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { writeSync } from "node:fs";
 import { isMainThread, MessageChannel, Worker, workerData } from "node:worker_threads";
-import { forwardClientWarnings } from "../lifecycle/client-warnings.js";
-import type { LinkEnd, LinkMessage } from "./object-link.js";
+import { forwardClientWarnings } from "../lifecycle/client-warnings.ts";
+import type { LinkEnd, LinkMessage } from "./object-link.ts";
 
 function deliver({ port, counter }: LinkEnd, message: LinkMessage): void {
   port.postMessage(message);
@@ -51,7 +51,7 @@ function writeError(line: string): void {
 }
 
 async function runBrokers(end: LinkEnd): Promise<void> {
-  const [{ Holdfast }, { ObjectLink }] = await Promise.all([import("../holdfast.js"), import("./object-link.js")]);
+  const [{ Holdfast }, { ObjectLink }] = await Promise.all([import("../holdfast.ts"), import("./object-link.ts")]);
   // The test may be blocked, or end without stopping its cluster, so the line goes straight to its standard error.
   forwardClientWarnings(writeError);
   new ObjectLink(end, async (options) => {

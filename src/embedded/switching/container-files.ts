@@ -1,10 +1,10 @@
 import { existsSync, mkdtempSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
-import { Guardian } from "../../cluster/guardian.js";
-import { type ConfigFiles, MISSING_FILE } from "../../core/config/config-files.js";
-import { decodeProperties } from "../../core/config/file-text.js";
-import { PROCESS_FILES } from "../../runtime/process/config-files.js";
+import { Guardian } from "../../cluster/guardian.ts";
+import { type ConfigFiles, MISSING_FILE } from "../../core/config/config-files.ts";
+import { decodeProperties } from "../../core/config/file-text.ts";
+import { PROCESS_FILES } from "../../runtime/process/config-files.ts";
 
 /** A file or folder of a container. */
 export interface Mount {

@@ -1,10 +1,10 @@
 import { fileURLToPath } from "node:url";
 import { MessageChannel, Worker } from "node:worker_threads";
-import { DISTRIBUTION } from "../../runtime/distribution.js";
-import { messageOf } from "../../runtime/failure.js";
-import { Holdfast } from "../holdfast.js";
-import type { ClusterOptions } from "../options.js";
-import { ObjectLink } from "./object-link.js";
+import { DISTRIBUTION } from "../../runtime/distribution.ts";
+import { messageOf } from "../../runtime/failure.ts";
+import { Holdfast } from "../holdfast.ts";
+import type { ClusterOptions } from "../options.ts";
+import { ObjectLink } from "./object-link.ts";
 
 let link: ObjectLink | undefined;
 

@@ -1,10 +1,10 @@
-import { brokerDefinitions } from "../../core/config/catalogue.js";
-import { environmentProperties } from "../../core/config/environment.js";
-import { isImageVariable } from "../../core/config/security/image-variables.js";
-import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import { imageDefaults } from "./kafka-defaults.js";
-import { fromRedpanda } from "./redpanda-settings.js";
+import { brokerDefinitions } from "../../core/config/catalogue.ts";
+import { environmentProperties } from "../../core/config/environment.ts";
+import { isImageVariable } from "../../core/config/security/image-variables.ts";
+import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { imageDefaults } from "./kafka-defaults.ts";
+import { fromRedpanda } from "./redpanda-settings.ts";
 
 /** Configs that describe a broker's surroundings, which a local cluster replaces with its own. */
 const SURROUNDINGS =

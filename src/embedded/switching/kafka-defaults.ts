@@ -1,4 +1,4 @@
-import type { Overrides } from "../../core/config/settings.js";
+import type { Overrides } from "../../core/config/settings.ts";
 
 /** The first metadata.version of Apache Kafka 4.0. */
 const KAFKA_4 = 22;

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { asHoldfastError } from "../error.js";
+import { asHoldfastError } from "../error.ts";
 import {
   type ClusterOptions,
   checkStrings,
@@ -8,11 +8,11 @@ import {
   type ReplacedContainer,
   type ResolvedOptions,
   resolveOptions,
-} from "../options.js";
-import { requireFields } from "../secure-options.js";
-import { ContainerFiles, type Mount } from "./container-files.js";
-import { KafkaConfig } from "./kafka-config.js";
-import { type OriginalBroker, type Replacement, replaceBrokers } from "./replaced-brokers.js";
+} from "../options.ts";
+import { requireFields } from "../secure-options.ts";
+import { ContainerFiles, type Mount } from "./container-files.ts";
+import { KafkaConfig } from "./kafka-config.ts";
+import { type OriginalBroker, type Replacement, replaceBrokers } from "./replaced-brokers.ts";
 
 const SUBJECT = "The option `container`";
 /** Ignored settings that clients would notice: those of Redpanda, and those that Apache Kafka 4 has removed. */

@@ -1,11 +1,11 @@
 // Reads a replaced listener's certificates and logins with the code that the image starts a node with.
 
-import { nodeConfigFrom } from "../../core/config/node-config-from.js";
-import { JaasFile } from "../../core/config/security/jaas-file.js";
-import { UNSIGNED_VALIDATOR } from "../../core/config/security/mechanisms/oauth-settings.js";
-import { PROCESS_FILES } from "../../runtime/process/config-files.js";
-import type { ContainerFiles } from "./container-files.js";
-import { type KafkaConfig, LISTENER_CONFIG, type Listener } from "./kafka-config.js";
+import { nodeConfigFrom } from "../../core/config/node-config-from.ts";
+import { JaasFile } from "../../core/config/security/jaas-file.ts";
+import { UNSIGNED_VALIDATOR } from "../../core/config/security/mechanisms/oauth-settings.ts";
+import { PROCESS_FILES } from "../../runtime/process/config-files.ts";
+import type { ContainerFiles } from "./container-files.ts";
+import { type KafkaConfig, LISTENER_CONFIG, type Listener } from "./kafka-config.ts";
 
 const BITNAMI_JAAS = "/opt/bitnami/kafka/config/kafka_jaas.conf";
 const BITNAMI_LOGIN = { KAFKA_CLIENT_USERS: "user", KAFKA_CLIENT_PASSWORDS: "bitnami" };

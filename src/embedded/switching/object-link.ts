@@ -1,11 +1,11 @@
 // Lets two threads use each other's objects: docs/decisions/0105-run-nodes-stand-ins-in-a-child-process.md.
 import { types } from "node:util";
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
-import { fromPlainSnapshot, toPlainSnapshot } from "../../cluster/snapshots/plain-snapshot.js";
-import { HoldfastError } from "../error.js";
-import { decodedFields, type TopicRecord, topicRecord } from "../records.js";
-import { unwrapSnapshot, usersOf, wrapSnapshot } from "../snapshot.js";
-import { testClock, withTimeLeft } from "../waiting/test-time.js";
+import { fromPlainSnapshot, toPlainSnapshot } from "../../cluster/snapshots/plain-snapshot.ts";
+import { HoldfastError } from "../error.ts";
+import { decodedFields, type TopicRecord, topicRecord } from "../records.ts";
+import { unwrapSnapshot, usersOf, wrapSnapshot } from "../snapshot.ts";
+import { testClock, withTimeLeft } from "../waiting/test-time.ts";
 
 /** A port, and a counter that its other end increases after each message. */
 export interface LinkEnd {

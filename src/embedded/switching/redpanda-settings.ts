@@ -1,5 +1,5 @@
 // Translates Redpanda's settings, which a replaced broker's config has as `redpanda.NAME`.
-import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.js";
+import { STANDARD_AUTHORIZER } from "../../core/config/unsupported.ts";
 
 const SAME_MEANING: ReadonlyMap<string, string> = new Map(
   Object.entries({

@@ -1,7 +1,7 @@
-import { HoldfastError } from "../error.js";
-import type { Holdfast } from "../holdfast.js";
-import { REGISTRY_PORT, RUNNING_BROKERS } from "./broker-containers.js";
-import { portOf, StandIn, StartedStandIn } from "./stand-in.js";
+import { HoldfastError } from "../error.ts";
+import type { Holdfast } from "../holdfast.ts";
+import { REGISTRY_PORT, RUNNING_BROKERS } from "./broker-containers.ts";
+import { portOf, StandIn, StartedStandIn } from "./stand-in.ts";
 
 const STORE = "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS";
 

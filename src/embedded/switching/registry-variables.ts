@@ -1,5 +1,5 @@
 // The variables of a schema registry's container.
-import { ExitCode, Failure } from "../../runtime/failure.js";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 
 const COMPATIBILITY = /^SCHEMA_REGISTRY_(SCHEMA_|AVRO_)COMPATIBILITY_LEVEL$/;
 /** Variables for the container's addresses, its way to the brokers, its JVM and its log. */

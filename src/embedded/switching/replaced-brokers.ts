@@ -1,8 +1,8 @@
-import type { ReplacedBroker } from "../../cluster/replacement.js";
-import { ExitCode, Failure } from "../../runtime/failure.js";
-import type { ContainerFiles } from "./container-files.js";
-import type { KafkaConfig, Listener } from "./kafka-config.js";
-import { listenerSecurity } from "./listener-security.js";
+import type { ReplacedBroker } from "../../cluster/replacement.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ContainerFiles } from "./container-files.ts";
+import type { KafkaConfig, Listener } from "./kafka-config.ts";
+import { listenerSecurity } from "./listener-security.ts";
 
 /** These need the cluster's own login, which a snapshot's properties do not have. */
 const ACCESS_CONFIG = /^(authorizer\.class\.name|super\.users|allow\.everyone\..*)$/;

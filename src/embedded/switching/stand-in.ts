@@ -1,5 +1,5 @@
 // What the stand-ins for the containers of Testcontainers share.
-import { HoldfastError } from "../error.js";
+import { HoldfastError } from "../error.ts";
 
 export type Ignored<T> = (...ignored: unknown[]) => T;
 type Port = number | `${number}/${string}`;

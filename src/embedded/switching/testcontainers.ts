@@ -5,7 +5,7 @@ export {
   type SaslSslListenerOptions,
   StartedKafkaContainer,
   StartedRedpandaContainer,
-} from "./broker-containers.js";
-export { Network, StartedNetwork } from "./network.js";
-export { GenericContainer, SchemaRegistryContainer, StartedSchemaRegistryContainer } from "./registry-container.js";
-export type { StartedStandIn as StartedTestContainer } from "./stand-in.js";
+} from "./broker-containers.ts";
+export { Network, StartedNetwork } from "./network.ts";
+export { GenericContainer, SchemaRegistryContainer, StartedSchemaRegistryContainer } from "./registry-container.ts";
+export type { StartedStandIn as StartedTestContainer } from "./stand-in.ts";

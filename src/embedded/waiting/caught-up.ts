@@ -1,20 +1,20 @@
 // The condition "caught-up" of `waitFor`.
 
-import type { Admin } from "../../admin/admin.js";
-import { recordPorts } from "../../admin/client/record-ports.js";
-import { describeIfExists, type ExistingGroup, isRebalancing, topicExists } from "../../admin/lookups.js";
-import { pause } from "../../admin/readiness.js";
-import { committedEnds } from "../../admin/records/committed-ends.js";
-import { RecordReader } from "../../admin/records/record-reader.js";
-import { describeTopics } from "../../admin/topics/topics.js";
-import { counted } from "../../core/base/text.js";
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { formatValue } from "../error.js";
-import type { ClusterAccess } from "../lifecycle/cluster-access.js";
-import { recordLine } from "../record-text.js";
-import { type CaughtUpGroup, type CaughtUpMatch, type TopicRecord, topicRecord } from "../records.js";
-import type { Condition, Deadline } from "./deadline.js";
+import type { Admin } from "../../admin/admin.ts";
+import { recordPorts } from "../../admin/client/record-ports.ts";
+import { describeIfExists, type ExistingGroup, isRebalancing, topicExists } from "../../admin/lookups.ts";
+import { pause } from "../../admin/readiness.ts";
+import { committedEnds } from "../../admin/records/committed-ends.ts";
+import { RecordReader } from "../../admin/records/record-reader.ts";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import { counted } from "../../core/base/text.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { formatValue } from "../error.ts";
+import type { ClusterAccess } from "../lifecycle/cluster-access.ts";
+import { recordLine } from "../record-text.ts";
+import { type CaughtUpGroup, type CaughtUpMatch, type TopicRecord, topicRecord } from "../records.ts";
+import type { Condition, Deadline } from "./deadline.ts";
 
 const POLL_MS = 25;
 

@@ -1,7 +1,7 @@
-import { clearInterval, performance, setInterval } from "../../runtime/time/real-time.js";
-import { servedMs } from "../../runtime/time/served-time.js";
-import { invalidValue } from "../options.js";
-import { type TimeLeft, testClock } from "./test-time.js";
+import { clearInterval, performance, setInterval } from "../../runtime/time/real-time.ts";
+import { servedMs } from "../../runtime/time/served-time.ts";
+import { invalidValue } from "../options.ts";
+import { type TimeLeft, testClock } from "./test-time.ts";
 
 /** Time allowed for a look at the cluster that is in progress at the timeout, in ms. */
 export const LAST_LOOK_MS = 5_000;

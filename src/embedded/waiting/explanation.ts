@@ -1,19 +1,19 @@
-import type { Admin } from "../../admin/admin.js";
-import { NotAcceptedFailure } from "../../admin/client/connection-advice.js";
-import { listGroups } from "../../admin/groups/groups.js";
-import { COORDINATOR_ADVICE, describeCoordinatorMove } from "../../admin/why/why-coordinator.js";
-import { TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { clearInterval, performance, setInterval } from "../../runtime/time/real-time.js";
-import { servedMs } from "../../runtime/time/served-time.js";
-import { asHoldfastError, HoldfastError, type HoldfastErrorCode } from "../error.js";
-import type { ClusterAccess } from "../lifecycle/cluster-access.js";
-import { lacksPlacement } from "../placement/placement-note.js";
-import { CHECK_MS, Deadline } from "./deadline.js";
-import { AFTERMATH_MS, type FaultHistory, type Subject } from "./fault-history.js";
-import { describeAbortedRecords, describeOpenTransactions } from "./hidden-records.js";
-import type { TimeLeft } from "./test-time.js";
-import { misspellingOf } from "./topic-names.js";
+import type { Admin } from "../../admin/admin.ts";
+import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
+import { listGroups } from "../../admin/groups/groups.ts";
+import { COORDINATOR_ADVICE, describeCoordinatorMove } from "../../admin/why/why-coordinator.ts";
+import { TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { clearInterval, performance, setInterval } from "../../runtime/time/real-time.ts";
+import { servedMs } from "../../runtime/time/served-time.ts";
+import { asHoldfastError, HoldfastError, type HoldfastErrorCode } from "../error.ts";
+import type { ClusterAccess } from "../lifecycle/cluster-access.ts";
+import { lacksPlacement } from "../placement/placement-note.ts";
+import { CHECK_MS, Deadline } from "./deadline.ts";
+import { AFTERMATH_MS, type FaultHistory, type Subject } from "./fault-history.ts";
+import { describeAbortedRecords, describeOpenTransactions } from "./hidden-records.ts";
+import type { TimeLeft } from "./test-time.ts";
+import { misspellingOf } from "./topic-names.ts";
 
 /** Most time that the brokers get to add to the message of a failed wait, in ms. */
 const LOOKUP_MS = 1_000;

@@ -1,9 +1,9 @@
-import type { RunningBroker } from "../../cluster/running-cluster.js";
-import { type CoordinatorType, GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { MetadataImage, TopicsImage } from "../../core/metadata/image.js";
-import { performance } from "../../runtime/time/real-time.js";
-import { formatValue } from "../error.js";
-import { type FaultSpec, listApis, type RequestMatch } from "../faults.js";
+import type { RunningBroker } from "../../cluster/running-cluster.ts";
+import { type CoordinatorType, GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import type { MetadataImage, TopicsImage } from "../../core/metadata/image.ts";
+import { performance } from "../../runtime/time/real-time.ts";
+import { formatValue } from "../error.ts";
+import { type FaultSpec, listApis, type RequestMatch } from "../faults.ts";
 
 /** What a wait or a question is about. */
 export interface Subject {

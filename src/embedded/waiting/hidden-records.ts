@@ -1,16 +1,16 @@
 // Why a wait does not see records that are in the log: it reads only committed ones.
 
-import type { Admin } from "../../admin/admin.js";
-import { recordPorts } from "../../admin/client/record-ports.js";
-import type { Isolation } from "../../admin/records/isolation.js";
-import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.js";
-import { RecordReader } from "../../admin/records/record-reader.js";
-import { listTransactions, type OpenTransaction, openTransactions } from "../../admin/transactions.js";
-import { counted } from "../../core/base/text.js";
-import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
-import { TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { formatValue } from "../error.js";
-import type { FaultHistory } from "./fault-history.js";
+import type { Admin } from "../../admin/admin.ts";
+import { recordPorts } from "../../admin/client/record-ports.ts";
+import type { Isolation } from "../../admin/records/isolation.ts";
+import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
+import { RecordReader } from "../../admin/records/record-reader.ts";
+import { listTransactions, type OpenTransaction, openTransactions } from "../../admin/transactions.ts";
+import { counted } from "../../core/base/text.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { formatValue } from "../error.ts";
+import type { FaultHistory } from "./fault-history.ts";
 
 const MAX_TRANSACTIONS = 3;
 

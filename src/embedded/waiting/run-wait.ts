@@ -1,12 +1,12 @@
-import { HoldfastError } from "../error.js";
-import type { ClusterAccess } from "../lifecycle/cluster-access.js";
-import { RecordsWait } from "../record-waits.js";
-import type { CaughtUpMatch, RecordsMatch } from "../records.js";
-import { type StateName, Wait, type WaitMatches, type WaitName, type WaitResults } from "../wait.js";
-import { CaughtUpWait } from "./caught-up.js";
-import { type Condition, type Deadline, LAST_LOOK_MS } from "./deadline.js";
-import { explainTimeout } from "./explanation.js";
-import type { Subject } from "./fault-history.js";
+import { HoldfastError } from "../error.ts";
+import type { ClusterAccess } from "../lifecycle/cluster-access.ts";
+import { RecordsWait } from "../record-waits.ts";
+import type { CaughtUpMatch, RecordsMatch } from "../records.ts";
+import { type StateName, Wait, type WaitMatches, type WaitName, type WaitResults } from "../wait.ts";
+import { CaughtUpWait } from "./caught-up.ts";
+import { type Condition, type Deadline, LAST_LOOK_MS } from "./deadline.ts";
+import { explainTimeout } from "./explanation.ts";
+import type { Subject } from "./fault-history.ts";
 
 /** Waits for a valid condition. At the deadline, rejects with the code TIMEOUT and with what has happened. */
 export async function runWait(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { watchTestRunner } from "./test-time.js";
+import { watchTestRunner } from "./test-time.ts";
 
 // test/package/typescript.test.ts runs the real Vitest and Jest 30. These states are the ones that it does not reach.
 

@@ -2,7 +2,7 @@
 // state, and reports no limit if that has another shape. An estimate errs on the late side, because a wait that ends
 // too early would fail a good test.
 
-import { performance, setInterval, wallMs } from "../../runtime/time/real-time.js";
+import { performance, setInterval, wallMs } from "../../runtime/time/real-time.ts";
 
 /** Returns the time until the test runner ends the running test, in ms; Infinity if that is unknown. */
 export type TimeLeft = () => number;

@@ -1,4 +1,4 @@
-import { findSimilarName } from "../../core/config/similar-name.js";
+import { findSimilarName } from "../../core/config/similar-name.ts";
 
 /** Returns the topic whose name differs from `topic` as by a typing error; null if there is none. */
 export function misspellingOf(topic: string, topics: readonly { readonly name: string | null }[]): string | null {

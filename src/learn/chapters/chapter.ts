@@ -1,6 +1,6 @@
-import type { ConsoleEvent, StoryBase } from "../../console/event.js";
-import type { Answer, Step } from "./step.js";
-import { TopicCopy } from "./topic-copy.js";
+import type { ConsoleEvent, StoryBase } from "../../console/event.ts";
+import type { Answer, Step } from "./step.ts";
+import { TopicCopy } from "./topic-copy.ts";
 
 /** A broker, identified by its role at the start of the chapter. `all` means every broker. */
 export type Role = "leader" | "copy" | "third" | "all";

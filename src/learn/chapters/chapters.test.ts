@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../console/event.js";
-import { STEPS } from "../flow/steps.js";
-import { createGuess } from "../lessons/guesses.js";
-import { chapterTexts } from "../story/chapter-telling.js";
-import { Play } from "../story/play.js";
-import { type Cast, ChapterRun, matches, movesOf, movesUpTo } from "./chapter.js";
-import { CHAPTERS, EVERY_CHAPTER, findChapter } from "./chapters.js";
-import { OPENING_STEPS } from "./opening.js";
-import { nextOnPath, STOPS } from "./path.js";
-import { mistake } from "./people.js";
-import { lying } from "./repair.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { STEPS } from "../flow/steps.ts";
+import { createGuess } from "../lessons/guesses.ts";
+import { chapterTexts } from "../story/chapter-telling.ts";
+import { Play } from "../story/play.ts";
+import { type Cast, ChapterRun, matches, movesOf, movesUpTo } from "./chapter.ts";
+import { CHAPTERS, EVERY_CHAPTER, findChapter } from "./chapters.ts";
+import { OPENING_STEPS } from "./opening.ts";
+import { nextOnPath, STOPS } from "./path.ts";
+import { mistake } from "./people.ts";
+import { lying } from "./repair.ts";
 
 const CAST: Cast = { leader: 3, copy: 1, third: 2 };
 

@@ -1,11 +1,11 @@
-import type { Chapter } from "./chapter.js";
-import { bucket, empty, wiped } from "./disks.js";
-import { learn } from "./learn.js";
-import { line } from "./line.js";
-import { all, alone, early, late, quorum, refused, sleep, slow, twice } from "./machines.js";
-import { forgetful, hasty, mistake, poison } from "./people.js";
-import { group, half, last, queue } from "./programs.js";
-import { blocked, destroy, failingDisk, lying } from "./repair.js";
+import type { Chapter } from "./chapter.ts";
+import { bucket, empty, wiped } from "./disks.ts";
+import { learn } from "./learn.ts";
+import { line } from "./line.ts";
+import { all, alone, early, late, quorum, refused, sleep, slow, twice } from "./machines.ts";
+import { forgetful, hasty, mistake, poison } from "./people.ts";
+import { group, half, last, queue } from "./programs.ts";
+import { blocked, destroy, failingDisk, lying } from "./repair.ts";
 
 /** The chapters on the path, which `path.ts` puts in order. */
 export const CHAPTERS: readonly Chapter[] = [

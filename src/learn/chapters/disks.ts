@@ -11,8 +11,8 @@ import {
   setting,
   start,
   wipe,
-} from "./chapter.js";
-import { EMPTY_DISK } from "./differences.js";
+} from "./chapter.ts";
+import { EMPTY_DISK } from "./differences.ts";
 
 export const empty: Chapter = {
   id: "empty",

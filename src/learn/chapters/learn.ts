@@ -1,5 +1,5 @@
-import { type Chapter, kill, send, start } from "./chapter.js";
-import { FAILOVER } from "./differences.js";
+import { type Chapter, kill, send, start } from "./chapter.ts";
+import { FAILOVER } from "./differences.ts";
 
 /**
  * A chapter in which messages survive the failure of a follower and of the leader. Each step begins

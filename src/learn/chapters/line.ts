@@ -1,4 +1,4 @@
-import { type Chapter, firstMessage, kill, send, start } from "./chapter.js";
+import { type Chapter, firstMessage, kill, send, start } from "./chapter.ts";
 
 /**
  * A chapter that shows why consumers read only up to the high watermark: messages beyond it can

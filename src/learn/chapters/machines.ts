@@ -11,8 +11,8 @@ import {
   send,
   start,
   wipe,
-} from "./chapter.js";
-import { EMPTY_DISK, FAILOVER, SILENT_FOLLOWER, UNCLEAN_ELECTION } from "./differences.js";
+} from "./chapter.ts";
+import { EMPTY_DISK, FAILOVER, SILENT_FOLLOWER, UNCLEAN_ELECTION } from "./differences.ts";
 
 // Chapters in which machines fail.
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ChapterRun, movesOf } from "./chapter.js";
-import { refused } from "./machines.js";
-import { makeMove } from "./moves.js";
-import { blocked, failingDisk } from "./repair.js";
+import { ChapterRun, movesOf } from "./chapter.ts";
+import { refused } from "./machines.ts";
+import { makeMove } from "./moves.ts";
+import { blocked, failingDisk } from "./repair.ts";
 
 test("a rejected disk wipe is reported, even in a move that is meant to lose a message", async () => {
   const run = new ChapterRun(failingDisk, { leader: 1, copy: 2, third: 3 });

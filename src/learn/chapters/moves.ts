@@ -1,5 +1,5 @@
-import type { ConsoleEventKind } from "../../console/event.js";
-import { type ChapterAction, type ChapterRun, lessonTopicName, type Move } from "./chapter.js";
+import type { ConsoleEventKind } from "../../console/event.ts";
+import { type ChapterAction, type ChapterRun, lessonTopicName, type Move } from "./chapter.ts";
 
 /** A request to the console that executes one action of a chapter. */
 export interface ConsoleRequest {

@@ -1,4 +1,4 @@
-import { FIRST_STOP } from "./path.js";
+import { FIRST_STOP } from "./path.ts";
 
 /** A step of the opening, "Why Kafka?". It needs no brokers. */
 export interface OpeningStep {

@@ -1,4 +1,4 @@
-import { findChapter, isPlayable } from "./chapters.js";
+import { findChapter, isPlayable } from "./chapters.ts";
 
 /** Scene id of the first page's own story. All other scene ids are chapter ids. */
 export const FIRST_SCENE = "idea";

@@ -1,4 +1,4 @@
-import { type Chapter, cook, discard, firstMessage, type Move, read, reread, send } from "./chapter.js";
+import { type Chapter, cook, discard, firstMessage, type Move, read, reread, send } from "./chapter.ts";
 
 // Chapters in which people make mistakes, but no machine fails.
 

@@ -12,7 +12,7 @@ import {
   read,
   send,
   take,
-} from "./chapter.js";
+} from "./chapter.ts";
 
 // Chapters about programs that share their work in a consumer group or a share group, or that send
 // messages in a transaction.

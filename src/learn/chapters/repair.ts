@@ -11,8 +11,8 @@ import {
   setting,
   start,
   wipe,
-} from "./chapter.js";
-import { EMPTY_DISK, SILENT_FOLLOWER, UNCLEAN_ELECTION } from "./differences.js";
+} from "./chapter.ts";
+import { EMPTY_DISK, SILENT_FOLLOWER, UNCLEAN_ELECTION } from "./differences.ts";
 
 // Chapters in which the learner must repair something or prevent a failure. A wrong move is played
 // to its end, and then the chapter starts over.

@@ -1,4 +1,4 @@
-import type { ConsoleEvent } from "../../console/event.js";
+import type { ConsoleEvent } from "../../console/event.ts";
 
 /**
  * A second topic of a chapter, to which the learner copies one message with acks=all. The page gets

@@ -1,9 +1,9 @@
 // The texts of the challenge: lose an acknowledged message.
 
-import { counted } from "../../core/base/text.js";
-import { hasWiped, rackOf, type Settings } from "./run.js";
-import type { StepTexts } from "./steps.js";
-import type { FlowView, Loss } from "./view.js";
+import { counted } from "../../core/base/text.ts";
+import { hasWiped, rackOf, type Settings } from "./run.ts";
+import type { StepTexts } from "./steps.ts";
+import type { FlowView, Loss } from "./view.ts";
 
 export function tellChallenge({ run: { settings, actions }, loss, counts }: FlowView): StepTexts {
   if (loss !== null) {

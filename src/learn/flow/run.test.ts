@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readRunLink, SAFE_SETTINGS, withSetting } from "./run.js";
+import { readRunLink, SAFE_SETTINGS, withSetting } from "./run.ts";
 
 test("fewer brokers lower the settings that no longer fit", () => {
   const settings = withSetting({ ...SAFE_SETTINGS, racks: 3 }, "brokers", 1);

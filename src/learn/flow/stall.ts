@@ -1,5 +1,5 @@
-import type { Settings } from "./run.js";
-import type { PartitionView } from "./view.js";
+import type { Settings } from "./run.ts";
+import type { PartitionView } from "./view.ts";
 
 /** Returns what a partition's unacknowledged messages are waiting for. */
 export function stallReason({ leader, replicas }: PartitionView, { acks, minInsync }: Settings): string {

@@ -1,9 +1,9 @@
 // The steps of the chapter "A whole cluster, alive". A result is shown only once the cluster has produced it.
 
-import { counted } from "../../core/base/text.js";
-import type { Question } from "../chapters/step.js";
-import { type Move, SAFE_SETTINGS, type Settings } from "./run.js";
-import type { FlowView } from "./view.js";
+import { counted } from "../../core/base/text.ts";
+import type { Question } from "../chapters/step.ts";
+import { type Move, SAFE_SETTINGS, type Settings } from "./run.ts";
+import type { FlowView } from "./view.ts";
 
 /**
  * The chapter begins without followers. With them, and with acks=all, a dead broker delays every partition until it

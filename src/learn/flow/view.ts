@@ -1,6 +1,6 @@
 // The messages between the chapter's page and the worker that runs its cluster.
 
-import type { Move, Run } from "./run.js";
+import type { Move, Run } from "./run.ts";
 
 /** Ticks for which the picture shows a message on its way to or from a leader. */
 export const FLIGHT_TICKS = 8;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../console/event.js";
-import { Account } from "./account.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { Account } from "./account.ts";
 
 test("a message that failed no longer counts as failed once it is sent again and acknowledged", () => {
   const account = new Account("mine", null);

@@ -1,4 +1,4 @@
-import type { ConsoleEvent, PartitionView } from "../../console/event.js";
+import type { ConsoleEvent, PartitionView } from "../../console/event.ts";
 
 /** An acknowledgement of one or more messages. */
 export interface Acknowledgement {

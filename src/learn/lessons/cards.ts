@@ -1,4 +1,4 @@
-import { FIRST_SCENE } from "../chapters/path.js";
+import { FIRST_SCENE } from "../chapters/path.ts";
 
 /** A flashcard with a question. The learner thinks of the answer before flipping the card. */
 export interface Card {

@@ -7,8 +7,8 @@ import {
   guessLoopLine,
   missingDefinitions,
   withKafkajsSetup,
-} from "./code-lines.js";
-import { READ, SEND, SEND_MANY } from "./code-steps.js";
+} from "./code-lines.ts";
+import { READ, SEND, SEND_MANY } from "./code-steps.ts";
 
 const AsyncFunction = (async () => undefined).constructor as new (...words: string[]) => unknown;
 

@@ -1,5 +1,5 @@
-import type { Step } from "../chapters/step.js";
-import type { Account } from "./account.js";
+import type { Step } from "../chapters/step.ts";
+import type { Account } from "./account.ts";
 
 /** The result of checking whether the learner has completed a step. */
 export interface StepResult {

@@ -1,4 +1,4 @@
-import { choices, type Question, type Step } from "../chapters/step.js";
+import { choices, type Question, type Step } from "../chapters/step.ts";
 
 export type CostStep = Required<Step> & { readonly id: "work" | "yes" | "slow" | "dead" };
 

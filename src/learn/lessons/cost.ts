@@ -1,4 +1,4 @@
-import type { ConsoleEvent } from "../../console/event.js";
+import type { ConsoleEvent } from "../../console/event.ts";
 
 /**
  * The work that the brokers did for a topic's messages. The values are counts rather than times, so

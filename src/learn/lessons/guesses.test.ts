@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Answer } from "../chapters/step.js";
-import { createGuess, guessesText, readGuesses, type StoredGuess, withGuess } from "./guesses.js";
+import type { Answer } from "../chapters/step.ts";
+import { createGuess, guessesText, readGuesses, type StoredGuess, withGuess } from "./guesses.ts";
 
 const ANSWERS: readonly Answer[] = [
   { say: "Immediately", reply: "If she had left the group, you would be right." },

@@ -1,4 +1,4 @@
-import type { Answer } from "../chapters/step.js";
+import type { Answer } from "../chapters/step.ts";
 
 /** The learner's first answer to a question, with the question as it was worded at the time. */
 export interface StoredGuess {

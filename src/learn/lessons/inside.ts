@@ -1,8 +1,8 @@
-import type { Chapter } from "../chapters/chapter.js";
-import { line } from "../chapters/line.js";
-import { early, sleep } from "../chapters/machines.js";
-import type { Answer, Question, Step } from "../chapters/step.js";
-import type { JourneyStop } from "../story/journey.js";
+import type { Chapter } from "../chapters/chapter.ts";
+import { line } from "../chapters/line.ts";
+import { early, sleep } from "../chapters/machines.ts";
+import type { Answer, Question, Step } from "../chapters/step.ts";
+import type { JourneyStop } from "../story/journey.ts";
 
 /** A phase between a message's arrival at the leader and its acknowledgement. */
 export type PathPart = "write" | "copy" | "yes";

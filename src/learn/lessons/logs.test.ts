@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../console/event.js";
-import { Logs } from "./logs.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { Logs } from "./logs.ts";
 
 test("each broker's log tracks leader epochs through appends, replication and truncation", () => {
   const logs = new Logs("t", [1, 2]);

@@ -1,5 +1,5 @@
-import type { Account } from "./account.js";
-import { consumerCode, done, notYet, type ProgramStep } from "./code-steps.js";
+import type { Account } from "./account.ts";
+import { consumerCode, done, notYet, type ProgramStep } from "./code-steps.ts";
 
 export const PROOF_TOPIC = "proof";
 const LINE_COUNT = 60;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../console/event.js";
-import { buildGroupStates, currentPhase, PROTOCOLS_TOPIC } from "./protocols.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { buildGroupStates, currentPhase, PROTOCOLS_TOPIC } from "./protocols.ts";
 
 test("a consumer failure resets the lesson and shows the reason", () => {
   const detail = { protocol: "consumer", group: "g", name: "Ben", state: "failed", partitions: "" };

@@ -1,5 +1,5 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { choices, type Question, type Step } from "../chapters/step.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { choices, type Question, type Step } from "../chapters/step.ts";
 
 // The lesson in which a consumer dies in each of two groups, one group per protocol.
 

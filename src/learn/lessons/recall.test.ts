@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CARDS } from "./cards.js";
-import { type Deck, dayAt, daysUntilNext, NEW_DECK, nextCard, readDeck, withAnswer } from "./recall.js";
+import { CARDS } from "./cards.ts";
+import { type Deck, dayAt, daysUntilNext, NEW_DECK, nextCard, readDeck, withAnswer } from "./recall.ts";
 
 const TODAY = 20_000;
 const fiveCards = CARDS.slice(0, 5);

@@ -1,4 +1,4 @@
-import type { Card } from "./cards.js";
+import type { Card } from "./cards.ts";
 
 /**
  * Days until a card is shown again after one, two, three, and four or more right answers in a row.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FATES, phasesOf, ROWS, SEE_STEPS, SENT_ONCE } from "./see.js";
+import { FATES, phasesOf, ROWS, SEE_STEPS, SENT_ONCE } from "./see.ts";
 
 const wordsIn = (text: string): number => text.split(/\s+/).filter((word) => word !== "").length;
 

@@ -1,6 +1,6 @@
-import type { Fate, Mark, Setup, Way } from "../../console/moments.js";
-import type { Step } from "../chapters/step.js";
-import { done, notYet, type StepResult } from "./code-steps.js";
+import type { Fate, Mark, Setup, Way } from "../../console/moments.ts";
+import type { Step } from "../chapters/step.ts";
+import { done, notYet, type StepResult } from "./code-steps.ts";
 
 /**
  * A step of the lesson about killing the leader. In its texts, {leader} is replaced with the id of

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readSendArguments } from "./send-arguments.js";
+import { readSendArguments } from "./send-arguments.ts";
 
 const read = (...given: unknown[]) => readSendArguments(given, "mine");
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findChapter } from "../chapters/chapters.js";
-import { FIRST_SCENE } from "../chapters/path.js";
-import { ELEMENT_HINTS, hintForAction } from "../story/hints.js";
-import { CARDS } from "./cards.js";
-import { CODE_ENDING, CODE_STEPS } from "./code-steps.js";
-import { CHOICES, COST_STEPS } from "./cost-steps.js";
-import { INSIDE_STEPS, STOPS_QUESTION } from "./inside.js";
-import { proofSteps } from "./proof-steps.js";
-import { PHASE_TEXTS } from "./protocols.js";
+import { findChapter } from "../chapters/chapters.ts";
+import { FIRST_SCENE } from "../chapters/path.ts";
+import { ELEMENT_HINTS, hintForAction } from "../story/hints.ts";
+import { CARDS } from "./cards.ts";
+import { CODE_ENDING, CODE_STEPS } from "./code-steps.ts";
+import { CHOICES, COST_STEPS } from "./cost-steps.ts";
+import { INSIDE_STEPS, STOPS_QUESTION } from "./inside.ts";
+import { proofSteps } from "./proof-steps.ts";
+import { PHASE_TEXTS } from "./protocols.ts";
 
 const MAX_SENTENCE = 16;
 const MAX_STEP = 40;

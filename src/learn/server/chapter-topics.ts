@@ -1,12 +1,12 @@
-import { type Admin, findController } from "../../admin/admin.js";
-import { alterConfigs } from "../../admin/configs.js";
-import { electLeaders } from "../../admin/topics/elections.js";
-import { createTopic, deleteTopics, describeTopics } from "../../admin/topics/topics.js";
-import { purgeKept } from "../../admin/undo.js";
-import type { RunningCluster } from "../../cluster/running-cluster.js";
-import type { Target } from "../../console/server/target.js";
-import { Failure } from "../../runtime/failure.js";
-import { findChapter } from "../chapters/chapters.js";
+import { type Admin, findController } from "../../admin/admin.ts";
+import { alterConfigs } from "../../admin/configs.ts";
+import { electLeaders } from "../../admin/topics/elections.ts";
+import { createTopic, deleteTopics, describeTopics } from "../../admin/topics/topics.ts";
+import { purgeKept } from "../../admin/undo.ts";
+import type { RunningCluster } from "../../cluster/running-cluster.ts";
+import type { Target } from "../../console/server/target.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { findChapter } from "../chapters/chapters.ts";
 
 /** A topic like that of the chapter `late`. The route /api/experiment/stale and shared links use it. */
 export const STALE_TOPIC = { topic: "breakdown-stale", copies: 2, configs: { "min.insync.replicas": "1" } };

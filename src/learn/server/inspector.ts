@@ -1,16 +1,16 @@
-import { type Admin, findController } from "../../admin/admin.js";
-import { fetchPartition, recordsIn } from "../../admin/records/fetch-records.js";
-import type { Isolation } from "../../admin/records/isolation.js";
-import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.js";
-import type { ConsoleFeed, ReportedEvent } from "../../console/server/feed/feed.js";
-import { findLeader } from "../../console/server/records/records.js";
-import type { Target } from "../../console/server/target.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { batchBytes, isControl, isTransactional, producerId } from "../../core/protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../core/protocol/records/control.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { Failure, NoResponseFailure } from "../../runtime/failure.js";
-import { runningBrokers, waitUntil } from "./chapter-topics.js";
+import { type Admin, findController } from "../../admin/admin.ts";
+import { fetchPartition, recordsIn } from "../../admin/records/fetch-records.ts";
+import type { Isolation } from "../../admin/records/isolation.ts";
+import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
+import type { ConsoleFeed, ReportedEvent } from "../../console/server/feed/feed.ts";
+import { findLeader } from "../../console/server/records/records.ts";
+import type { Target } from "../../console/server/target.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { batchBytes, isControl, isTransactional, producerId } from "../../core/protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../../core/protocol/records/control.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
+import { runningBrokers, waitUntil } from "./chapter-topics.ts";
 
 type Findings = Pick<ReportedEvent, "offset" | "leader" | "epoch" | "detail">;
 

@@ -1,9 +1,9 @@
-import { commitOffsets, committedOffsets } from "../../admin/groups/groups.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import { fetchSlice, findLeader } from "../../console/server/records/records.js";
-import type { Target } from "../../console/server/target.js";
-import type { Slice } from "../../console/shapes.js";
-import { nameOf } from "../../core/base/topic-partition.js";
+import { commitOffsets, committedOffsets } from "../../admin/groups/groups.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import { fetchSlice, findLeader } from "../../console/server/records/records.ts";
+import type { Target } from "../../console/server/target.ts";
+import type { Slice } from "../../console/shapes.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
 
 /**
  * When the program commits its offset: after processing an order, before processing it, or never.

@@ -1,12 +1,12 @@
-import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client/client-runtime.js";
-import { alterConfigs } from "../../admin/configs.js";
-import { committedOffsets, deleteGroup, listGroups } from "../../admin/groups/groups.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import { audit } from "../../console/server/served-cluster.js";
-import type { Target } from "../../console/server/target.js";
-import { Failure } from "../../runtime/failure.js";
-import { OFFSET_RESET } from "./queue-worker.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { ScheduledCall } from "../../admin/client/client-runtime.ts";
+import { alterConfigs } from "../../admin/configs.ts";
+import { committedOffsets, deleteGroup, listGroups } from "../../admin/groups/groups.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import { audit } from "../../console/server/served-cluster.ts";
+import type { Target } from "../../console/server/target.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { OFFSET_RESET } from "./queue-worker.ts";
 
 /** Pattern that matches the consumer groups of chapters and lessons. */
 const LESSON_GROUP = /^(lesson-.*|breakdown-reader|me|kitchen|forgetful|hasty)$/;

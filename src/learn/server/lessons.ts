@@ -1,11 +1,11 @@
-import { describeTopics } from "../../admin/topics/topics.js";
-import type { ClusterFault } from "../../cluster/faults/cluster-faults.js";
-import { type ControlRequest, executeCommand, type ProcessReport } from "../../cluster/faults/faults.js";
-import type { RunningBroker, RunningCluster } from "../../cluster/running-cluster.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import type { Target } from "../../console/server/target.js";
-import { Failure } from "../../runtime/failure.js";
-import { discardTopics } from "./chapter-topics.js";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import type { ClusterFault } from "../../cluster/faults/cluster-faults.ts";
+import { type ControlRequest, executeCommand, type ProcessReport } from "../../cluster/faults/faults.ts";
+import type { RunningBroker, RunningCluster } from "../../cluster/running-cluster.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import type { Target } from "../../console/server/target.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { discardTopics } from "./chapter-topics.ts";
 
 /** Maximum number of lessons to remember, including those that have ended. */
 const MAX_LESSONS = 1000;

@@ -1,11 +1,11 @@
-import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.js";
-import { ProducerTransaction } from "../../admin/records/producer-transaction.js";
-import { RecordSender } from "../../admin/records/record-sender.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import type { Target } from "../../console/server/target.js";
-import { nameOf } from "../../core/base/topic-partition.js";
-import { waitUntil } from "./chapter-topics.js";
-import { announceRun, clientIdForRun } from "./story-actions.js";
+import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
+import { ProducerTransaction } from "../../admin/records/producer-transaction.ts";
+import { RecordSender } from "../../admin/records/record-sender.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import type { Target } from "../../console/server/target.ts";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { waitUntil } from "./chapter-topics.ts";
+import { announceRun, clientIdForRun } from "./story-actions.ts";
 
 /**
  * Transactional id of the program. It never changes, so a restarted program aborts the transaction

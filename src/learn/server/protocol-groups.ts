@@ -1,14 +1,14 @@
 import type { Hono } from "hono";
-import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client/client-runtime.js";
-import { HeartbeatMember } from "../../admin/groups/group-heartbeat-member.js";
-import { GroupReader } from "../../admin/groups/group-reader.js";
-import { retry } from "../../admin/groups/groups.js";
-import { createTopic } from "../../admin/topics/topics.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import type { ServedCluster } from "../../console/server/served-cluster.js";
-import type { Target } from "../../console/server/target.js";
-import { Failure, messageOf } from "../../runtime/failure.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { ScheduledCall } from "../../admin/client/client-runtime.ts";
+import { HeartbeatMember } from "../../admin/groups/group-heartbeat-member.ts";
+import { GroupReader } from "../../admin/groups/group-reader.ts";
+import { retry } from "../../admin/groups/groups.ts";
+import { createTopic } from "../../admin/topics/topics.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import type { ServedCluster } from "../../console/server/served-cluster.ts";
+import type { Target } from "../../console/server/target.ts";
+import { Failure, messageOf } from "../../runtime/failure.ts";
 import {
   CONSUMERS,
   type ConsumerReport,
@@ -17,7 +17,7 @@ import {
   PROTOCOLS,
   PROTOCOLS_TOPIC,
   VICTIM,
-} from "../lessons/protocols.js";
+} from "../lessons/protocols.ts";
 
 /**
  * Session timeout of the classic members, in ms. This is Kafka's default for both protocols, and

@@ -1,11 +1,11 @@
-import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client/client-runtime.js";
-import { alterConfigs } from "../../admin/configs.js";
-import { ShareLocks } from "../../admin/groups/share-locks.js";
-import { ShareMember } from "../../admin/groups/share-member.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import { fetchSlice, findLeader } from "../../console/server/records/records.js";
-import { Failure } from "../../runtime/failure.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { ScheduledCall } from "../../admin/client/client-runtime.ts";
+import { alterConfigs } from "../../admin/configs.ts";
+import { ShareLocks } from "../../admin/groups/share-locks.ts";
+import { ShareMember } from "../../admin/groups/share-member.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import { fetchSlice, findLeader } from "../../console/server/records/records.ts";
+import { Failure } from "../../runtime/failure.ts";
 
 /** The config that the workers set on their group, because the jobs are older than the group. */
 export const OFFSET_RESET = "share.auto.offset.reset";

@@ -1,22 +1,22 @@
 import type { Hono } from "hono";
-import { describeTopics } from "../../admin/topics/topics.js";
-import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults/faults.js";
-import type { RunningCluster } from "../../cluster/running-cluster.js";
-import type { StoryBase } from "../../console/event.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import { fetchPartitionView } from "../../console/server/partition-view.js";
-import { wholeNumberParam } from "../../console/server/routes/request-fields.js";
-import type { MoreRoutes } from "../../console/server/routes/routes.js";
+import { describeTopics } from "../../admin/topics/topics.ts";
+import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults/faults.ts";
+import type { RunningCluster } from "../../cluster/running-cluster.ts";
+import type { StoryBase } from "../../console/event.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import { fetchPartitionView } from "../../console/server/partition-view.ts";
+import { wholeNumberParam } from "../../console/server/routes/request-fields.ts";
+import type { MoreRoutes } from "../../console/server/routes/routes.ts";
 import {
   audit,
   brokerProcesses,
   commonStatus,
   noFaultsReason,
   type ServedCluster,
-} from "../../console/server/served-cluster.js";
-import type { Target } from "../../console/server/target.js";
-import { Failure } from "../../runtime/failure.js";
-import { GROUP_STEPS } from "../chapters/chapter.js";
+} from "../../console/server/served-cluster.ts";
+import type { Target } from "../../console/server/target.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { GROUP_STEPS } from "../chapters/chapter.ts";
 import {
   electUncleanly,
   eraseReplica,
@@ -24,13 +24,13 @@ import {
   requireLessonTopics,
   requireSafeWipe,
   STALE_TOPIC,
-} from "./chapter-topics.js";
-import { type KitchenRequest, runKitchen } from "./kitchen.js";
-import { LessonGroups } from "./lesson-groups.js";
-import { deleteExistingTopics, Lessons } from "./lessons.js";
-import { type PaymentRequest, runPayment } from "./payment.js";
-import { addProtocolRoutes } from "./protocol-groups.js";
-import type { Scratch } from "./scratch.js";
+} from "./chapter-topics.ts";
+import { type KitchenRequest, runKitchen } from "./kitchen.ts";
+import { LessonGroups } from "./lesson-groups.ts";
+import { deleteExistingTopics, Lessons } from "./lessons.ts";
+import { type PaymentRequest, runPayment } from "./payment.ts";
+import { addProtocolRoutes } from "./protocol-groups.ts";
+import type { Scratch } from "./scratch.ts";
 import {
   ensureTopic,
   type ReadRequest,
@@ -38,8 +38,8 @@ import {
   readFromEach,
   runProducer,
   runReader,
-} from "./story-actions.js";
-import { GroupMembers, type GroupStepRequest } from "./team.js";
+} from "./story-actions.ts";
+import { GroupMembers, type GroupStepRequest } from "./team.ts";
 
 /** Delay added to each write to a slow disk, in ms. */
 const SLOW_DISK_MS = 250;

@@ -1,13 +1,13 @@
 import { Hono } from "hono";
-import { DEFAULT_OPTIONS, LocalCluster } from "../../cluster/local-cluster.js";
-import { eventStream } from "../../console/server/feed/event-response.js";
-import { ConsoleFeed } from "../../console/server/feed/feed.js";
-import { ProcessHistory } from "../../console/server/feed/process-history.js";
-import { addRoutes } from "../../console/server/routes/routes.js";
-import { Target } from "../../console/server/target.js";
-import { Failure } from "../../runtime/failure.js";
-import { courseRoutes } from "./routes.js";
-import type { StoreCluster } from "./store-cluster.js";
+import { DEFAULT_OPTIONS, LocalCluster } from "../../cluster/local-cluster.ts";
+import { eventStream } from "../../console/server/feed/event-response.ts";
+import { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import { ProcessHistory } from "../../console/server/feed/process-history.ts";
+import { addRoutes } from "../../console/server/routes/routes.ts";
+import { Target } from "../../console/server/target.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { courseRoutes } from "./routes.ts";
+import type { StoreCluster } from "./store-cluster.ts";
 
 export type ScratchState = "none" | "starting" | "running";
 
@@ -100,7 +100,7 @@ export class Scratch {
     const engine = this.mainTarget.local?.engine.name ?? "holdfast";
     const options = { ...DEFAULT_OPTIONS, engine, anyPort: true, consolePort: null };
     const withStore =
-      storeLesson === null ? null : await (await import("./store-cluster.js")).StoreCluster.start(options);
+      storeLesson === null ? null : await (await import("./store-cluster.ts")).StoreCluster.start(options);
     const cluster = withStore?.cluster ?? (await LocalCluster.start(options));
     const target = new Target(cluster.bootstrapServers, cluster, false);
     const feed = new ConsoleFeed(target);

@@ -1,21 +1,21 @@
-import type { Admin } from "../../admin/admin.js";
-import { commitOffsets } from "../../admin/groups/groups.js";
-import type { Isolation } from "../../admin/records/isolation.js";
+import type { Admin } from "../../admin/admin.ts";
+import { commitOffsets } from "../../admin/groups/groups.ts";
+import type { Isolation } from "../../admin/records/isolation.ts";
 import {
   initProducerId,
   produceBatch,
   produceUnacknowledged,
   rejectionReason,
-} from "../../admin/records/produce-batch.js";
-import { createTopic, describeTopics } from "../../admin/topics/topics.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import { fetchSlice } from "../../console/server/records/records.js";
-import { FieldFailure } from "../../console/server/routes/request-fields.js";
-import type { Target } from "../../console/server/target.js";
-import type { TopicPartition } from "../../core/base/topic-partition.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.js";
-import { buildBatch } from "../../core/protocol/records/builder.js";
-import { Failure, messageOf, NoResponseFailure } from "../../runtime/failure.js";
+} from "../../admin/records/produce-batch.ts";
+import { createTopic, describeTopics } from "../../admin/topics/topics.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import { fetchSlice } from "../../console/server/records/records.ts";
+import { FieldFailure } from "../../console/server/routes/request-fields.ts";
+import type { Target } from "../../console/server/target.ts";
+import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import { buildBatch } from "../../core/protocol/records/builder.ts";
+import { Failure, messageOf, NoResponseFailure } from "../../runtime/failure.ts";
 
 const DELIVERY_TIMEOUT_MS = 15_000;
 /**

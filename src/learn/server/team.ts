@@ -1,12 +1,12 @@
-import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client/client-runtime.js";
-import { GroupReader } from "../../admin/groups/group-reader.js";
-import type { ConsoleFeed } from "../../console/server/feed/feed.js";
-import type { Target } from "../../console/server/target.js";
-import { Failure } from "../../runtime/failure.js";
-import type { GroupStep } from "../chapters/chapter.js";
-import { runInspector } from "./inspector.js";
-import { QueueWorker } from "./queue-worker.js";
+import type { Admin } from "../../admin/admin.ts";
+import type { ScheduledCall } from "../../admin/client/client-runtime.ts";
+import { GroupReader } from "../../admin/groups/group-reader.ts";
+import type { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import type { Target } from "../../console/server/target.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { GroupStep } from "../chapters/chapter.ts";
+import { runInspector } from "./inspector.ts";
+import { QueueWorker } from "./queue-worker.ts";
 
 export interface GroupStepRequest {
   readonly topic: string;

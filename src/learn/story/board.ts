@@ -1,4 +1,4 @@
-import type { ConsoleEvent } from "../../console/event.js";
+import type { ConsoleEvent } from "../../console/event.ts";
 import {
   type Evidence,
   initialRows,
@@ -8,7 +8,7 @@ import {
   type Row,
   type Station,
   type TrackerStep,
-} from "./parts.js";
+} from "./parts.ts";
 
 /**
  * The parts of the page that show what has happened: the seven stations on the message's path, a

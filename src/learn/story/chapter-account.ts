@@ -1,8 +1,8 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { type ChapterRun, type PictureKind, withBrokerIds } from "../chapters/chapter.js";
-import { describeProgramEvent } from "./program-events.js";
-import { describeEvent } from "./sentences.js";
-import type { Story } from "./story.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { type ChapterRun, type PictureKind, withBrokerIds } from "../chapters/chapter.ts";
+import { describeProgramEvent } from "./program-events.ts";
+import { describeEvent } from "./sentences.ts";
+import type { Story } from "./story.ts";
 
 /** The kinds of events that belong to each picture's idea. */
 const KINDS: Readonly<Record<PictureKind, RegExp>> = {

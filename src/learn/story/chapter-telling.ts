@@ -1,6 +1,6 @@
-import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.js";
-import { nextOnPath } from "../chapters/path.js";
-import type { Play } from "./play.js";
+import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.ts";
+import { nextOnPath } from "../chapters/path.ts";
+import type { Play } from "./play.ts";
 import {
   type AskedQuestion,
   ackHighlight,
@@ -8,7 +8,7 @@ import {
   type PageAction,
   type PageTexts,
   withDefaultTexts,
-} from "./telling.js";
+} from "./telling.ts";
 
 /** Returns the texts and buttons for a chapter, in the same format as for the page's own story. */
 export function chapterTexts(run: ChapterRun, play: Play, isSimulated = false): PageTexts {

@@ -1,5 +1,5 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { type Bounds, type ClockSample, intersection, observedAt, UNBOUNDED } from "../../core/base/clock-bounds.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { type Bounds, type ClockSample, intersection, observedAt, UNBOUNDED } from "../../core/base/clock-bounds.ts";
 
 const MAX_SAMPLES = 16;
 

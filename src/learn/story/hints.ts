@@ -1,4 +1,4 @@
-import type { PageAction } from "./telling.js";
+import type { PageAction } from "./telling.ts";
 
 /**
  * Returns a longer explanation of a button for learners who hesitate to press it, or "" if the

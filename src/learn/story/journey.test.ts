@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../console/event.js";
-import { SeededRandom } from "../../core/base/random.js";
-import { explainBounds, formatBounds, isExact, Journey, type JourneyStop } from "./journey.js";
-import type { Run } from "./parts.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { SeededRandom } from "../../core/base/random.ts";
+import { explainBounds, formatBounds, isExact, Journey, type JourneyStop } from "./journey.ts";
+import type { Run } from "./parts.ts";
 
 const RUN: Run = {
   id: "r",

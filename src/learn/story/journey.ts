@@ -1,7 +1,7 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { type Bounds, intersection, UNBOUNDED } from "../../core/base/clock-bounds.js";
-import { type BrokerTime, Clocks } from "./clocks.js";
-import { formatMs, type Run } from "./parts.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { type Bounds, intersection, UNBOUNDED } from "../../core/base/clock-bounds.ts";
+import { type BrokerTime, Clocks } from "./clocks.ts";
+import { formatMs, type Run } from "./parts.ts";
 
 /** An event on a record's path, with the time on its broker's clock. */
 interface JourneyMark extends BrokerTime {

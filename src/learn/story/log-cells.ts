@@ -1,8 +1,8 @@
-import type { ChapterRun } from "../chapters/chapter.js";
-import type { TopicCopy } from "../chapters/topic-copy.js";
-import type { Lane } from "./parts.js";
-import type { Play, SentMessage } from "./play.js";
-import type { Story } from "./story.js";
+import type { ChapterRun } from "../chapters/chapter.ts";
+import type { TopicCopy } from "../chapters/topic-copy.ts";
+import type { Lane } from "./parts.ts";
+import type { Play, SentMessage } from "./play.ts";
+import type { Story } from "./story.ts";
 
 /**
  * State of a message in a broker's log: `here` if the broker has it, `arriving` if the broker is

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../console/event.js";
-import { sceneEndAfter, slowdownFactor } from "./pace.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { sceneEndAfter, slowdownFactor } from "./pace.ts";
 
 test("only scenes shorter than a second are stretched to a few seconds", () => {
   assert.deepEqual([0.4, 3.5, 53, 900, 1000, 20_000].map(slowdownFactor), [10_000, 1000, 100, 5, 1, 1]);

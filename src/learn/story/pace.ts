@@ -1,4 +1,4 @@
-import type { ConsoleEvent } from "../../console/event.js";
+import type { ConsoleEvent } from "../../console/event.ts";
 
 /** Minimum time for which a scene is shown, in ms. Shorter scenes are slowed down. */
 const MIN_SCENE_MS = 3_000;

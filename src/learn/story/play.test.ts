@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent, StoryBase } from "../../console/event.js";
-import { Play } from "./play.js";
-import { Story } from "./story.js";
-import { BASE } from "./story.test.support.js";
-import { answerQuestions, buildPageTexts } from "./telling.js";
-import { explainTerms } from "./terms.js";
+import type { ConsoleEvent, StoryBase } from "../../console/event.ts";
+import { Play } from "./play.ts";
+import { BASE } from "./story.test.support.ts";
+import { Story } from "./story.ts";
+import { answerQuestions, buildPageTexts } from "./telling.ts";
+import { explainTerms } from "./terms.ts";
 
 const MS = 1e6;
 const THREE_BROKERS: StoryBase = {

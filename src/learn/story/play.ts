@@ -1,6 +1,6 @@
-import { type ConsoleEvent, isNotEnoughReplicas } from "../../console/event.js";
-import type { Lane } from "./parts.js";
-import type { Story } from "./story.js";
+import { type ConsoleEvent, isNotEnoughReplicas } from "../../console/event.ts";
+import type { Lane } from "./parts.ts";
+import type { Story } from "./story.ts";
 
 /** A message that the learner has sent from the page. */
 export interface SentMessage {

@@ -1,5 +1,5 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { listIds } from "./parts.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { listIds } from "./parts.ts";
 
 /** Returns the numbers in a field of an event's `detail`, which separates them with commas. */
 export function numbersIn(field: unknown): number[] {

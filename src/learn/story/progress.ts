@@ -1,4 +1,4 @@
-import type { ConsoleEvent } from "../../console/event.js";
+import type { ConsoleEvent } from "../../console/event.ts";
 import {
   brokerNames,
   type Evidence,
@@ -7,8 +7,8 @@ import {
   type Lane,
   type Light,
   TRACKER_STEPS,
-} from "./parts.js";
-import type { Story } from "./story.js";
+} from "./parts.ts";
+import type { Story } from "./story.ts";
 
 /** Updates a story's board with the completed steps, their results and the supporting evidence. */
 export class Progress {

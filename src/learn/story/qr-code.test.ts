@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { qrCode } from "./qr-code.js";
+import { qrCode } from "./qr-code.ts";
 
 const LINK = "http://127.0.0.1/#0.1.0/1k/-/5q2M3.16uhsSSGVsbG8.z2K1/m3a/9f03ab12";
 /**

@@ -1,6 +1,6 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { formatCrc } from "./parts.js";
-import type { Story } from "./story.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { formatCrc } from "./parts.ts";
+import type { Story } from "./story.ts";
 
 const DELIVERED_DESPITE_FAILURE = "Delivered although a broker is down";
 const CRC_LABEL = "CRC of the value";

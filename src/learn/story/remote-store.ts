@@ -1,4 +1,4 @@
-import type { ConsoleEvent } from "../../console/event.js";
+import type { ConsoleEvent } from "../../console/event.ts";
 
 /** What the remote store has of the story's partition, according to the plan of a recovery. */
 export interface StoreState {

@@ -1,5 +1,5 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { type Evidence, formatMs } from "./parts.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { type Evidence, formatMs } from "./parts.ts";
 
 /** The return of a failed broker, from the start of its process until it has caught up. */
 interface BrokerReturn {

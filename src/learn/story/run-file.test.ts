@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseRun, type SavedRun } from "./run-file.js";
-import { BASE, StoryDriver } from "./story.test.support.js";
+import { parseRun, type SavedRun } from "./run-file.ts";
+import { BASE, StoryDriver } from "./story.test.support.ts";
 
 // These tests cover input files that are truncated, edited, or not saved runs at all.
 

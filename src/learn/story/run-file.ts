@@ -1,5 +1,5 @@
-import type { ConsoleEvent, StoryBase } from "../../console/event.js";
-import { Story } from "./story.js";
+import type { ConsoleEvent, StoryBase } from "../../console/event.ts";
+import { Story } from "./story.ts";
 
 /**
  * The contents of a saved run: all events that the page received. Anyone can open the file to

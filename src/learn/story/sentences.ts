@@ -1,9 +1,9 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { clientText, counted } from "../../core/base/text.js";
-import { listIds } from "./parts.js";
-import { describeProgramEvent } from "./program-events.js";
-import { describeStoreEvent } from "./remote-store.js";
-import type { Story } from "./story.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { clientText, counted } from "../../core/base/text.ts";
+import { listIds } from "./parts.ts";
+import { describeProgramEvent } from "./program-events.ts";
+import { describeStoreEvent } from "./remote-store.ts";
+import type { Story } from "./story.ts";
 
 /**
  * Describes an event in a sentence for the transcript. Returns null if the transcript omits the

@@ -1,5 +1,5 @@
-import type { ConsoleEvent, StoryBase } from "../../console/event.js";
-import { Story } from "./story.js";
+import type { ConsoleEvent, StoryBase } from "../../console/event.ts";
+import { Story } from "./story.ts";
 
 /** Initial state for tests: two brokers in sync, and an empty partition that broker 1 leads. */
 export const BASE: StoryBase = {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Story } from "./story.js";
-import { BASE, StoryDriver } from "./story.test.support.js";
+import { BASE, StoryDriver } from "./story.test.support.ts";
+import { Story } from "./story.ts";
 
 // These tests build the story from events alone, without a page or a clock.
 

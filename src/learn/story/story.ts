@@ -1,6 +1,6 @@
-import { type ConsoleEvent, isNotEnoughReplicas, type StoryBase } from "../../console/event.js";
-import { Board } from "./board.js";
-import { Journey } from "./journey.js";
+import { type ConsoleEvent, isNotEnoughReplicas, type StoryBase } from "../../console/event.ts";
+import { Board } from "./board.ts";
+import { Journey } from "./journey.ts";
 import {
   type Fault,
   formatBrokerIds,
@@ -10,12 +10,12 @@ import {
   type Light,
   type Run,
   type WriteOutage,
-} from "./parts.js";
-import { Progress } from "./progress.js";
-import { ReadTracker } from "./reading.js";
-import { type StoreState, storeAfter } from "./remote-store.js";
-import { ReturnTracker } from "./returns.js";
-import { describeEvent } from "./sentences.js";
+} from "./parts.ts";
+import { Progress } from "./progress.ts";
+import { ReadTracker } from "./reading.ts";
+import { type StoreState, storeAfter } from "./remote-store.ts";
+import { ReturnTracker } from "./returns.ts";
+import { describeEvent } from "./sentences.ts";
 
 /**
  * Everything that has happened to one record. The story depends only on events, not on clocks or

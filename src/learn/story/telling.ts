@@ -1,10 +1,10 @@
-import type { StoryBase } from "../../console/event.js";
-import { FIRST_SCENE, nextOnPath } from "../chapters/path.js";
-import type { Answer, Question } from "../chapters/step.js";
-import { brokerNames, formatIds, type Lane } from "./parts.js";
-import type { Death, Play, ReadResult, SentMessage } from "./play.js";
-import type { Story } from "./story.js";
-import { type TermNote, termNoteForScene } from "./words.js";
+import type { StoryBase } from "../../console/event.ts";
+import { FIRST_SCENE, nextOnPath } from "../chapters/path.ts";
+import type { Answer, Question } from "../chapters/step.ts";
+import { brokerNames, formatIds, type Lane } from "./parts.ts";
+import type { Death, Play, ReadResult, SentMessage } from "./play.ts";
+import type { Story } from "./story.ts";
+import { type TermNote, termNoteForScene } from "./words.ts";
 
 /** The action of a button on the first page. */
 export type PageAction =

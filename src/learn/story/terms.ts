@@ -1,6 +1,6 @@
-import { brokerNames, formatIds } from "./parts.js";
-import type { Play } from "./play.js";
-import type { Story } from "./story.js";
+import { brokerNames, formatIds } from "./parts.ts";
+import type { Play } from "./play.ts";
+import type { Story } from "./story.ts";
 
 /** A Kafka term with an explanation that refers to what has happened on the page. */
 export interface ExplainedTerm {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MarkKind } from "./play.js";
-import { timeBarPoints } from "./time-bar.js";
+import type { MarkKind } from "./play.ts";
+import { timeBarPoints } from "./time-bar.ts";
 
 function labels(...marks: (readonly [MarkKind, number, number])[]): string[] {
   const points = timeBarPoints(

@@ -1,5 +1,5 @@
-import { listIds } from "./parts.js";
-import type { Mark, MarkKind } from "./play.js";
+import { listIds } from "./parts.ts";
+import type { Mark, MarkKind } from "./play.ts";
 
 /** Formats a duration with a suitable number of digits, such as 0.04 ms, 3.5 ms, 53 ms or 0.8 s. */
 export function timeText(ns: number): string {

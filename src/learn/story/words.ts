@@ -1,6 +1,6 @@
-import type { StoryBase } from "../../console/event.js";
-import type { Story } from "./story.js";
-import type { Scene } from "./telling.js";
+import type { StoryBase } from "../../console/event.ts";
+import type { Story } from "./story.ts";
+import type { Scene } from "./telling.ts";
 
 /** A Kafka term that the page explains in a scene. */
 export interface TermNote {

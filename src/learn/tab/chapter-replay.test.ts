@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConsoleEvent } from "../../console/event.js";
-import { ChapterRun } from "../chapters/chapter.js";
-import { findChapter } from "../chapters/chapters.js";
-import { replayChapter } from "./chapter-replay.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { ChapterRun } from "../chapters/chapter.ts";
+import { findChapter } from "../chapters/chapters.ts";
+import { replayChapter } from "./chapter-replay.ts";
 
 const event = (us: number, rest: Partial<ConsoleEvent>) => ({
   us,

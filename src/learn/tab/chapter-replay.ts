@@ -1,7 +1,7 @@
-import type { ConsoleEvent } from "../../console/event.js";
-import { type ChapterRun, type Move, movesOf } from "../chapters/chapter.js";
-import { type ConsoleRequest, requestFor } from "../chapters/moves.js";
-import type { Command, Moment, Script } from "./protocol.js";
+import type { ConsoleEvent } from "../../console/event.ts";
+import { type ChapterRun, type Move, movesOf } from "../chapters/chapter.ts";
+import { type ConsoleRequest, requestFor } from "../chapters/moves.ts";
+import type { Command, Moment, Script } from "./protocol.ts";
 
 interface TimedEvent {
   readonly us: Moment;

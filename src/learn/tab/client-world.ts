@@ -1,9 +1,9 @@
-import { createClientRuntime } from "../../cluster/simulated/client-runtime.js";
-import { type BrokerExtension, SimulatedCluster } from "../../cluster/simulated/simulated-cluster.js";
-import { brokerAddresses, Target } from "../../console/server/target.js";
-import type { SimEvent } from "../../sim/kernel/event-queue.js";
-import type { SimProcess } from "../../sim/kernel/process.js";
-import type { Moment } from "./protocol.js";
+import { createClientRuntime } from "../../cluster/simulated/client-runtime.ts";
+import { type BrokerExtension, SimulatedCluster } from "../../cluster/simulated/simulated-cluster.ts";
+import { brokerAddresses, Target } from "../../console/server/target.ts";
+import type { SimEvent } from "../../sim/kernel/event-queue.ts";
+import type { SimProcess } from "../../sim/kernel/process.ts";
+import type { Moment } from "./protocol.ts";
 
 /**
  * A simulated cluster and one client on its own machine. The client is ordinary promise-based code

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { crc32c } from "../../core/base/crc32c.js";
-import { SeededRandom } from "../../core/base/random.js";
-import { CHAPTERS } from "../chapters/chapters.js";
-import { type Link, LinkFailure, parseRelease, readLink, writeLink } from "./link.js";
-import type { Action, Command } from "./protocol.js";
+import { crc32c } from "../../core/base/crc32c.ts";
+import { SeededRandom } from "../../core/base/random.ts";
+import { CHAPTERS } from "../chapters/chapters.ts";
+import { type Link, LinkFailure, parseRelease, readLink, writeLink } from "./link.ts";
+import type { Action, Command } from "./protocol.ts";
 
 const HALF_AN_HOUR = (1_800_000_001).toString(36);
 

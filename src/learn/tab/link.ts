@@ -1,7 +1,7 @@
-import { crc32c } from "../../core/base/crc32c.js";
-import { type Chapter, GROUP_STEPS, type GroupStep } from "../chapters/chapter.js";
-import { findChapter } from "../chapters/chapters.js";
-import { type Action, type Command, type Moment, SCRIPT_LIMITS, type Script } from "./protocol.js";
+import { crc32c } from "../../core/base/crc32c.ts";
+import { type Chapter, GROUP_STEPS, type GroupStep } from "../chapters/chapter.ts";
+import { findChapter } from "../chapters/chapters.ts";
+import { type Action, type Command, type Moment, SCRIPT_LIMITS, type Script } from "./protocol.ts";
 
 /**
  * The contents of a link that replays a run. They are encoded in the URL fragment (`#…`), which

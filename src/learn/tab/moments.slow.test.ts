@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Setup } from "../../console/moments.js";
-import { createMomentRuns } from "./moments.js";
+import type { Setup } from "../../console/moments.ts";
+import { createMomentRuns } from "./moments.ts";
 
 const runs = createMomentRuns(() => new Promise((resolve) => setImmediate(resolve)));
 const SIGNS = { kept: "●", unpromised: "○", gone: "·", lost: "✕" } as const;

@@ -1,13 +1,13 @@
-import { fetchPartition, recordsIn } from "../../admin/records/fetch-records.js";
-import { produceBatch } from "../../admin/records/produce-batch.js";
-import type { Death, Fate, Mark, MomentRuns, Setup, Way } from "../../console/moments.js";
-import type { BrokerEvent } from "../../core/base/events.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { buildBatch } from "../../core/protocol/records/builder.js";
-import { Failure } from "../../runtime/failure.js";
-import { ensureTopic } from "../server/story-actions.js";
-import { ClientWorld } from "./client-world.js";
-import { type Moment, SERVING_US } from "./protocol.js";
+import { fetchPartition, recordsIn } from "../../admin/records/fetch-records.ts";
+import { produceBatch } from "../../admin/records/produce-batch.ts";
+import type { Death, Fate, Mark, MomentRuns, Setup, Way } from "../../console/moments.ts";
+import type { BrokerEvent } from "../../core/base/events.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { buildBatch } from "../../core/protocol/records/builder.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { ensureTopic } from "../server/story-actions.ts";
+import { ClientWorld } from "./client-world.ts";
+import { type Moment, SERVING_US } from "./protocol.ts";
 
 const PARTITION = { topic: "way", partition: 0 };
 const VALUE = "Hello!";

@@ -1,8 +1,8 @@
 // The messages between the page and the worker that runs the simulated cluster. They contain only
 // plain data.
 
-import type { ConsoleEvent, Hello } from "../../console/event.js";
-import type { Mark, Setup } from "../../console/moments.js";
+import type { ConsoleEvent, Hello } from "../../console/event.ts";
+import type { Mark, Setup } from "../../console/moments.ts";
 
 /** Virtual time in whole microseconds since the cluster started. */
 export type Moment = number;

@@ -1,4 +1,4 @@
-import { TabWorld } from "./tab-world.js";
+import { TabWorld } from "./tab-world.ts";
 
 /** Virtual time that the spare world runs between checks of `isLate`, in µs. */
 const SLICE_US = 1_000_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Script } from "./protocol.js";
-import { actionText, affectedBroker, firstShownTime, formatVirtualTime, withBroker } from "./script-actions.js";
+import type { Script } from "./protocol.ts";
+import { actionText, affectedBroker, firstShownTime, formatVirtualTime, withBroker } from "./script-actions.ts";
 
 const SCRIPT: Script = [
   { at: 2_000_000, path: "/api/story/topic", body: { topic: "breakdown", replicas: 3 } },

@@ -1,5 +1,5 @@
-import { type Command, type Moment, type Script, SERVING_US } from "./protocol.js";
-import { TOPIC_COMMANDS } from "./worker-backend.js";
+import { type Command, type Moment, type Script, SERVING_US } from "./protocol.ts";
+import { TOPIC_COMMANDS } from "./worker-backend.ts";
 
 const FAULT_TEXTS: Readonly<Record<string, string>> = {
   kill: "killed",

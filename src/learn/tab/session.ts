@@ -1,11 +1,11 @@
-import type { MomentRuns } from "../../console/moments.js";
-import { READ_ONLY_POSTS } from "../../console/shapes.js";
-import { messageOf } from "../../runtime/failure.js";
-import { START_WALL_MS } from "../../sim/kernel/simulation.js";
-import { createMomentRuns } from "./moments.js";
-import { type FromWorker, type Moment, SCRIPT_LIMITS, type Script, SERVING_US, type ToWorker } from "./protocol.js";
-import { QueryWorlds } from "./query-worlds.js";
-import { type RouteResponse, TabWorld } from "./tab-world.js";
+import type { MomentRuns } from "../../console/moments.ts";
+import { READ_ONLY_POSTS } from "../../console/shapes.ts";
+import { messageOf } from "../../runtime/failure.ts";
+import { START_WALL_MS } from "../../sim/kernel/simulation.ts";
+import { createMomentRuns } from "./moments.ts";
+import { type FromWorker, type Moment, SCRIPT_LIMITS, type Script, SERVING_US, type ToWorker } from "./protocol.ts";
+import { QueryWorlds } from "./query-worlds.ts";
+import { type RouteResponse, TabWorld } from "./tab-world.ts";
 
 /** The functions that a session needs from the thread in which it runs. */
 export interface SessionContext {

@@ -1,13 +1,13 @@
 import { Hono } from "hono/tiny";
-import type { SimulatedCluster } from "../../cluster/simulated/simulated-cluster.js";
-import { ConsoleFeed } from "../../console/server/feed/feed.js";
-import { ProcessHistory } from "../../console/server/feed/process-history.js";
-import { addRoutes } from "../../console/server/routes/routes.js";
-import { Failure } from "../../runtime/failure.js";
-import { TraceHash } from "../../sim/kernel/trace.js";
-import { courseRoutes } from "../server/routes.js";
-import { ClientWorld } from "./client-world.js";
-import { type Action, type Command, type Moment, type Script, SERVING_US } from "./protocol.js";
+import type { SimulatedCluster } from "../../cluster/simulated/simulated-cluster.ts";
+import { ConsoleFeed } from "../../console/server/feed/feed.ts";
+import { ProcessHistory } from "../../console/server/feed/process-history.ts";
+import { addRoutes } from "../../console/server/routes/routes.ts";
+import { Failure } from "../../runtime/failure.ts";
+import { TraceHash } from "../../sim/kernel/trace.ts";
+import { courseRoutes } from "../server/routes.ts";
+import { ClientWorld } from "./client-world.ts";
+import { type Action, type Command, type Moment, type Script, SERVING_US } from "./protocol.ts";
 
 /** A response from one of the console's routes. */
 export interface RouteResponse {

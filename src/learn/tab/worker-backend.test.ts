@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Hello } from "../../console/event.js";
-import type { FromWorker, ToWorker } from "./protocol.js";
-import { WorkerBackend, type WorkerPort } from "./worker-backend.js";
+import type { Hello } from "../../console/event.ts";
+import type { FromWorker, ToWorker } from "./protocol.ts";
+import { WorkerBackend, type WorkerPort } from "./worker-backend.ts";
 
 const HELLO: Hello = { newest: 3, source: "events", run: "1", tNs: 0, ms: 0 };
 

@@ -1,7 +1,7 @@
-import type { Backend, Watcher } from "../../console/backend.js";
-import type { MomentRuns } from "../../console/moments.js";
-import { READ_ONLY_POSTS } from "../../console/shapes.js";
-import type { Command, FromWorker, Moment, Script, ToWorker } from "./protocol.js";
+import type { Backend, Watcher } from "../../console/backend.ts";
+import type { MomentRuns } from "../../console/moments.ts";
+import { READ_ONLY_POSTS } from "../../console/shapes.ts";
+import type { Command, FromWorker, Moment, Script, ToWorker } from "./protocol.ts";
 
 /** The part of a `Worker` that the page uses. */
 export interface WorkerPort {

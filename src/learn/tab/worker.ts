@@ -1,12 +1,12 @@
 // The worker that hosts the simulated cluster. Its name says whose that is: the console's, or a chapter's.
 
-import { RELEASE } from "../../runtime/release.js";
-import { ELECTION_WORKER, type ElectionFrame, type ElectionKind } from "../flow/election.js";
-import { FLOW_WORKER, type FlowRequest, type FlowResponse } from "../flow/view.js";
-import { recordElection } from "./flow/election.js";
-import { createFlowResponder } from "./flow/responder.js";
-import type { FromWorker, ToWorker } from "./protocol.js";
-import { TabSession } from "./session.js";
+import { RELEASE } from "../../runtime/release.ts";
+import { ELECTION_WORKER, type ElectionFrame, type ElectionKind } from "../flow/election.ts";
+import { FLOW_WORKER, type FlowRequest, type FlowResponse } from "../flow/view.ts";
+import { recordElection } from "./flow/election.ts";
+import { createFlowResponder } from "./flow/responder.ts";
+import type { FromWorker, ToWorker } from "./protocol.ts";
+import { TabSession } from "./session.ts";
 
 /** The parts of a worker's global scope that this file uses. */
 interface WorkerScope<Request, Response> {

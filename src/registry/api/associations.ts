@@ -1,10 +1,10 @@
-import { formatGuid } from "../../schemas/schema-id.js";
-import { Code, RegistryError } from "../errors.js";
-import { invalidField } from "../json-fields.js";
-import { type Association, associationRecord, readAssociation, tombstone } from "../records.js";
-import { qualify, topicOf } from "../subject-names.js";
-import type { Call } from "./call.js";
-import { purgeSubject } from "./deletes.js";
+import { formatGuid } from "../../schemas/schema-id.ts";
+import { Code, RegistryError } from "../errors.ts";
+import { invalidField } from "../json-fields.ts";
+import { type Association, associationRecord, readAssociation, tombstone } from "../records.ts";
+import { qualify, topicOf } from "../subject-names.ts";
+import type { Call } from "./call.ts";
+import { purgeSubject } from "./deletes.ts";
 
 const FILTERS = ["resourceType", "associationType", "lifecycle"] as const;
 

@@ -1,10 +1,10 @@
-import type { Ports } from "../../core/ports/index.js";
-import { endOfString } from "../../schemas/json-text.js";
-import { Code, RegistryError } from "../errors.js";
-import { invalidField, JsonFields } from "../json-fields.js";
-import type { StoreRecord } from "../records.js";
-import type { RegistryState, StoredVersion } from "../state.js";
-import { contextOf, GLOBAL_CONTEXT, qualify, topicOf, withoutContext } from "../subject-names.js";
+import type { Ports } from "../../core/ports/index.ts";
+import { endOfString } from "../../schemas/json-text.ts";
+import { Code, RegistryError } from "../errors.ts";
+import { invalidField, JsonFields } from "../json-fields.ts";
+import type { StoreRecord } from "../records.ts";
+import type { RegistryState, StoredVersion } from "../state.ts";
+import { contextOf, GLOBAL_CONTEXT, qualify, topicOf, withoutContext } from "../subject-names.ts";
 
 /** Maximum number of JSON values in a request, in which the schema is one. Metadata is sorted and hashed. */
 const MAX_BODY_VALUES = 10_000;

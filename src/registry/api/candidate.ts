@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Task } from "../../core/base/tasks.js";
-import { parseJsonTree, printJson, withSortedKeys } from "../../schemas/json-tree.js";
-import { SchemaError } from "../../schemas/limits.js";
-import type { Search } from "../../schemas/protobuf/proto-lookup.js";
-import { formatOf } from "../formats.js";
-import { missingReference, parseSchema, referencedTexts, type SubjectSchema } from "../references.js";
-import { giveWay } from "../scheduling.js";
-import { type Metadata, mergeMetadata, type SchemaContent, type SchemaReference } from "../schema-content.js";
-import type { StoredVersion } from "../state.js";
-import { contextOf, qualify, topicOf } from "../subject-names.js";
-import type { Call } from "./call.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { parseJsonTree, printJson, withSortedKeys } from "../../schemas/json-tree.ts";
+import { SchemaError } from "../../schemas/limits.ts";
+import type { Search } from "../../schemas/protobuf/proto-lookup.ts";
+import { formatOf } from "../formats.ts";
+import { missingReference, parseSchema, referencedTexts, type SubjectSchema } from "../references.ts";
+import { giveWay } from "../scheduling.ts";
+import { type Metadata, mergeMetadata, type SchemaContent, type SchemaReference } from "../schema-content.ts";
+import type { StoredVersion } from "../state.ts";
+import { contextOf, qualify, topicOf } from "../subject-names.ts";
+import type { Call } from "./call.ts";
 
 /** The property of metadata in which the registry keeps the number of the version. */
 export const VERSION_PROPERTY = "confluent:version";

@@ -1,12 +1,12 @@
-import type { Task } from "../../core/base/tasks.js";
-import { SchemaError } from "../../schemas/limits.js";
-import { formatOf } from "../formats.js";
-import { parseSchema, type SubjectSchema } from "../references.js";
-import { giveWay } from "../scheduling.js";
-import { readContent, type SchemaContent } from "../schema-content.js";
-import type { StoredVersion } from "../state.js";
-import { type Call, unknownVersion } from "./call.js";
-import { effectiveMetadata, prepare, validateNew } from "./candidate.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { SchemaError } from "../../schemas/limits.ts";
+import { formatOf } from "../formats.ts";
+import { parseSchema, type SubjectSchema } from "../references.ts";
+import { giveWay } from "../scheduling.ts";
+import { readContent, type SchemaContent } from "../schema-content.ts";
+import type { StoredVersion } from "../state.ts";
+import { type Call, unknownVersion } from "./call.ts";
+import { effectiveMetadata, prepare, validateNew } from "./candidate.ts";
 
 const MAX_MESSAGES = 10;
 

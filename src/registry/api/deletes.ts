@@ -1,8 +1,8 @@
-import { Code, RegistryError } from "../errors.js";
-import { contextRecord, HIGHEST_ID_SUBJECT, subjectRecord, tombstone, versionRecord } from "../records.js";
-import type { StoredVersion } from "../state.js";
-import { contextName, contextOf, parseContextName } from "../subject-names.js";
-import { type Call, unknownSubject, unknownVersion } from "./call.js";
+import { Code, RegistryError } from "../errors.ts";
+import { contextRecord, HIGHEST_ID_SUBJECT, subjectRecord, tombstone, versionRecord } from "../records.ts";
+import type { StoredVersion } from "../state.ts";
+import { contextName, contextOf, parseContextName } from "../subject-names.ts";
+import { type Call, unknownSubject, unknownVersion } from "./call.ts";
 
 export function deleteSubject(call: Call): number[] {
   const { state, subject } = call;

@@ -1,12 +1,12 @@
-import type { Task } from "../../core/base/tasks.js";
-import { Code, RegistryError } from "../errors.js";
-import { FORMATS } from "../formats.js";
-import { parseSchema } from "../references.js";
-import { giveWay } from "../scheduling.js";
-import { guidOf } from "../schema-content.js";
-import type { StoredVersion } from "../state.js";
-import { contextName, contextOf, qualify, withoutContext } from "../subject-names.js";
-import { type Call, unknownSchema, unknownSubject, unknownVersion } from "./call.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { Code, RegistryError } from "../errors.ts";
+import { FORMATS } from "../formats.ts";
+import { parseSchema } from "../references.ts";
+import { giveWay } from "../scheduling.ts";
+import { guidOf } from "../schema-content.ts";
+import type { StoredVersion } from "../state.ts";
+import { contextName, contextOf, qualify, withoutContext } from "../subject-names.ts";
+import { type Call, unknownSchema, unknownSubject, unknownVersion } from "./call.ts";
 
 const ALL_CONTEXTS = ":*:";
 const MAX_LISTED_SCHEMAS = 1000;

@@ -1,13 +1,13 @@
-import type { Task } from "../../core/base/tasks.js";
-import { SchemaError } from "../../schemas/limits.js";
-import { type ResolvedSchema, schemaWarnings } from "../../schemas/warnings.js";
-import { Code, RegistryError } from "../errors.js";
-import { contextRecord, tombstone, type Version, versionRecord } from "../records.js";
-import { parseSchema, referencedTexts, type SubjectSchema } from "../references.js";
-import { giveWay } from "../scheduling.js";
-import { contentOf, guidOf, isSameContent, readContent } from "../schema-content.js";
-import { contextOf, withoutContext } from "../subject-names.js";
-import { type Call, requireAddressable, requireValidName, unknownSchema, unknownSubject } from "./call.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { SchemaError } from "../../schemas/limits.ts";
+import { type ResolvedSchema, schemaWarnings } from "../../schemas/warnings.ts";
+import { Code, RegistryError } from "../errors.ts";
+import { contextRecord, tombstone, type Version, versionRecord } from "../records.ts";
+import { parseSchema, referencedTexts, type SubjectSchema } from "../references.ts";
+import { giveWay } from "../scheduling.ts";
+import { contentOf, guidOf, isSameContent, readContent } from "../schema-content.ts";
+import { contextOf, withoutContext } from "../subject-names.ts";
+import { type Call, requireAddressable, requireValidName, unknownSchema, unknownSubject } from "./call.ts";
 import {
   effectiveMetadata,
   prepare,
@@ -16,10 +16,10 @@ import {
   withSameMetadata,
   withSameSchema,
   withVersion,
-} from "./candidate.js";
-import { incompatibilities } from "./compatibility.js";
-import { keepHighestId } from "./deletes.js";
-import { present, searchedSubjects } from "./reads.js";
+} from "./candidate.ts";
+import { incompatibilities } from "./compatibility.ts";
+import { keepHighestId } from "./deletes.ts";
+import { present, searchedSubjects } from "./reads.ts";
 
 /** Finds the version of a subject that has the request's schema. */
 export function* lookUp(call: Call): Task<object> {

@@ -1,15 +1,15 @@
 import { isGeneratorObject } from "node:util/types";
-import type { Task } from "../../core/base/tasks.js";
-import { Code, RegistryError, type RegistryResponse } from "../errors.js";
-import { FORMATS } from "../formats.js";
-import { parseContextName } from "../subject-names.js";
-import { createAssociations, deleteAssociations, findAssociations } from "./associations.js";
-import type { Call, RoutedRequest } from "./call.js";
-import { checkCompatibility } from "./compatibility.js";
-import { deleteContext, deleteSubject, deleteVersion } from "./deletes.js";
-import * as reads from "./reads.js";
-import { lookUp, register } from "./registration.js";
-import { deleteConfig, deleteMode, getConfig, getMode, putConfig, putMode } from "./settings.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { Code, RegistryError, type RegistryResponse } from "../errors.ts";
+import { FORMATS } from "../formats.ts";
+import { parseContextName } from "../subject-names.ts";
+import { createAssociations, deleteAssociations, findAssociations } from "./associations.ts";
+import type { Call, RoutedRequest } from "./call.ts";
+import { checkCompatibility } from "./compatibility.ts";
+import { deleteContext, deleteSubject, deleteVersion } from "./deletes.ts";
+import * as reads from "./reads.ts";
+import { lookUp, register } from "./registration.ts";
+import { deleteConfig, deleteMode, getConfig, getMode, putConfig, putMode } from "./settings.ts";
 
 /** Returns the response's JSON value, its bare text, undefined for none, or a task that returns one of these. */
 export type Handler = (call: Call) => unknown;

@@ -1,11 +1,11 @@
 // The config and the mode of a subject or context.
-import { COMPATIBILITY_LEVELS } from "../../schemas/levels.js";
-import { Code, RegistryError } from "../errors.js";
-import { JsonFields } from "../json-fields.js";
-import { type Config, readConfig, subjectRecord, tombstone } from "../records.js";
-import { contextOf, qualify, withoutContext } from "../subject-names.js";
-import { type Call, requireValidName, unknownSubject } from "./call.js";
-import { purge } from "./deletes.js";
+import { COMPATIBILITY_LEVELS } from "../../schemas/levels.ts";
+import { Code, RegistryError } from "../errors.ts";
+import { JsonFields } from "../json-fields.ts";
+import { type Config, readConfig, subjectRecord, tombstone } from "../records.ts";
+import { contextOf, qualify, withoutContext } from "../subject-names.ts";
+import { type Call, requireValidName, unknownSubject } from "./call.ts";
+import { purge } from "./deletes.ts";
 
 const MODES = ["READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"];
 

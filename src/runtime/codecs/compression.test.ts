@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import { crc32c } from "../../core/base/crc32c.js";
-import { SeededRandom } from "../../core/base/random.js";
-import { type CodecId, CompressionError } from "../../core/ports/index.js";
-import { decompressedBytes, lz4FrameBytes } from "../../core/protocol/records/content-size.js";
-import { NodeCompression } from "./compression.js";
-import { loadDigest } from "./digest.js";
-import { decompressLoneBlock } from "./lz4.js";
-import { isOutOfMemory, requireAddressSpace, requireMemory } from "./out-of-memory.js";
-import { xxHash32 } from "./xx-hash-32.js";
+import { crc32c } from "../../core/base/crc32c.ts";
+import { SeededRandom } from "../../core/base/random.ts";
+import { type CodecId, CompressionError } from "../../core/ports/index.ts";
+import { decompressedBytes, lz4FrameBytes } from "../../core/protocol/records/content-size.ts";
+import { NodeCompression } from "./compression.ts";
+import { loadDigest } from "./digest.ts";
+import { decompressLoneBlock } from "./lz4.ts";
+import { isOutOfMemory, requireAddressSpace, requireMemory } from "./out-of-memory.ts";
+import { xxHash32 } from "./xx-hash-32.ts";
 
 const CODECS: [string, CodecId][] = [
   ["gzip", 1],

@@ -1,16 +1,16 @@
 import { createRequire } from "node:module";
-import { type CodecId, type Compression, CompressionError } from "../../core/ports/index.js";
+import { type CodecId, type Compression, CompressionError } from "../../core/ports/index.ts";
 import {
   decompressedBytes,
   lz4FrameBytes,
   snappyBlockBytes,
   zstdFrameBytes,
-} from "../../core/protocol/records/content-size.js";
-import { compressLz4, decompressLoneBlock, decompressLz4 } from "./lz4.js";
-import { isOutOfMemory, requireMemory } from "./out-of-memory.js";
-import { compressSnappy, decompressSnappy } from "./snappy.js";
-import { zlibOptions } from "./zlib-options.js";
-import { areFramesFinished } from "./zstd-frames.js";
+} from "../../core/protocol/records/content-size.ts";
+import { compressLz4, decompressLoneBlock, decompressLz4 } from "./lz4.ts";
+import { isOutOfMemory, requireMemory } from "./out-of-memory.ts";
+import { compressSnappy, decompressSnappy } from "./snappy.ts";
+import { zlibOptions } from "./zlib-options.ts";
+import { areFramesFinished } from "./zstd-frames.ts";
 
 /**
  * Types of the native modules. If a module is missing, a plain JavaScript implementation is used.

@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
-import { crc32c, crc32cUpdate } from "../../core/base/crc32c.js";
-import type { Digest } from "../../core/ports/index.js";
+import { crc32c, crc32cUpdate } from "../../core/base/crc32c.ts";
+import type { Digest } from "../../core/ports/index.ts";
 
 interface NativeCrc32 {
   crc32c(bytes: Uint8Array, initial?: number): number;

@@ -1,6 +1,6 @@
-import { CompressionError } from "../../core/ports/index.js";
-import { findLongestMatches, findMatches, OutputBuffer } from "./lz77.js";
-import { xxHash32 } from "./xx-hash-32.js";
+import { CompressionError } from "../../core/ports/index.ts";
+import { findLongestMatches, findMatches, OutputBuffer } from "./lz77.ts";
+import { xxHash32 } from "./xx-hash-32.ts";
 
 const MAGIC = 0x184d2204;
 const VERSION = 0x40;

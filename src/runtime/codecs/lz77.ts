@@ -1,4 +1,4 @@
-import { CompressionError } from "../../core/ports/index.js";
+import { CompressionError } from "../../core/ports/index.ts";
 
 /**
  * Maximum distance of a match. Snappy and lz4 both encode data as literals and copies of earlier

@@ -1,9 +1,8 @@
-import { existsSync } from "node:fs";
 import type { Worker as Thread } from "node:worker_threads";
-import type { Worker, WorkerCompletion, WorkerJob, WorkerResult, WorkerRun } from "../../core/ports/index.js";
-import { DISTRIBUTION } from "../distribution.js";
-import { clearTimeout, setImmediate, setTimeout } from "../time/real-time.js";
-import { isOutOfMemory, requireAddressSpace } from "./out-of-memory.js";
+import type { Worker, WorkerCompletion, WorkerJob, WorkerResult, WorkerRun } from "../../core/ports/index.ts";
+import { DISTRIBUTION, RUNS_FROM_SOURCES } from "../distribution.ts";
+import { clearTimeout, setImmediate, setTimeout } from "../time/real-time.ts";
+import { isOutOfMemory, requireAddressSpace } from "./out-of-memory.ts";
 
 /** Idle time after which the thread exits to free its memory, in ms. */
 const IDLE_TIMEOUT_MS = 30_000;
@@ -162,9 +161,10 @@ export class NodeWorker implements Worker {
 }
 
 function threadProgram(): URL {
-  const bundled = new URL("program/worker-thread.js", DISTRIBUTION);
-  const isModule = import.meta.url.includes("/dist/src/");
-  return isModule || !existsSync(bundled) ? new URL("src/runtime/codecs/worker-thread.js", DISTRIBUTION) : bundled;
+  return new URL(
+    RUNS_FROM_SOURCES ? "../src/runtime/codecs/worker-thread.ts" : "program/worker-thread.js",
+    DISTRIBUTION,
+  );
 }
 
 function describe(error: unknown): string {

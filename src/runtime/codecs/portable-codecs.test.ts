@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compressFrameSync, decompressFrameSync } from "lz4-napi";
 import { compressSync, uncompressSync } from "snappy";
-import { SeededRandom } from "../../core/base/random.js";
-import { CompressionError } from "../../core/ports/index.js";
-import { compressLz4, decompressLz4 } from "./lz4.js";
-import { compressSnappy, decompressSnappy } from "./snappy.js";
-import { xxHash32 } from "./xx-hash-32.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { CompressionError } from "../../core/ports/index.ts";
+import { compressLz4, decompressLz4 } from "./lz4.ts";
+import { compressSnappy, decompressSnappy } from "./snappy.ts";
+import { xxHash32 } from "./xx-hash-32.ts";
 
 interface Codec {
   readonly name: string;

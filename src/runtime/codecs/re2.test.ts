@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { REGEXP_PATTERNS } from "../../core/base/regexp-patterns.js";
-import { RE2 } from "./re2.js";
+import { REGEXP_PATTERNS } from "../../core/base/regexp-patterns.ts";
+import { RE2 } from "./re2.ts";
 
 function matches(expression: string, text: string, patterns = RE2): boolean | string {
   const compiled = patterns.compile(expression);

@@ -1,5 +1,5 @@
 import { createRequire } from "node:module";
-import type { Pattern, Patterns } from "../../core/ports/index.js";
+import type { Pattern, Patterns } from "../../core/ports/index.ts";
 
 const require = createRequire(import.meta.url);
 

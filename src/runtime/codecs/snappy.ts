@@ -1,6 +1,6 @@
-import { CompressionError } from "../../core/ports/index.js";
-import { snappyBlockBytes } from "../../core/protocol/records/content-size.js";
-import { findMatches, OutputBuffer } from "./lz77.js";
+import { CompressionError } from "../../core/ports/index.ts";
+import { snappyBlockBytes } from "../../core/protocol/records/content-size.ts";
+import { findMatches, OutputBuffer } from "./lz77.ts";
 
 /** Element types: the two low bits of an element's first byte. */
 const LITERAL = 0;

@@ -1,11 +1,11 @@
 import { parentPort, workerData } from "node:worker_threads";
-import type { WorkerJob } from "../../core/ports/index.js";
-import { runJob } from "../../core/storage/jobs/run-job.js";
-import { GarbageLimit } from "../process/garbage-limit.js";
-import { NodeCompression } from "./compression.js";
-import { loadDigest } from "./digest.js";
-import type { ThreadResponse } from "./node-worker.js";
-import { isOutOfMemory } from "./out-of-memory.js";
+import type { WorkerJob } from "../../core/ports/index.ts";
+import { runJob } from "../../core/storage/jobs/run-job.ts";
+import { GarbageLimit } from "../process/garbage-limit.ts";
+import { NodeCompression } from "./compression.ts";
+import { loadDigest } from "./digest.ts";
+import type { ThreadResponse } from "./node-worker.ts";
+import { isOutOfMemory } from "./out-of-memory.ts";
 
 // The worker thread of `NodeWorker`. It runs jobs one at a time and responds to each.
 

@@ -1,5 +1,5 @@
-import type { CodecId } from "../../core/ports/index.js";
-import { decompressedBytes } from "../../core/protocol/records/content-size.js";
+import type { CodecId } from "../../core/ports/index.ts";
+import { decompressedBytes } from "../../core/protocol/records/content-size.ts";
 
 export interface ZlibOptions {
   readonly maxOutputLength: number;

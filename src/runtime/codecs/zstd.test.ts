@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { constants, zstdCompressSync } from "node:zlib";
-import { SeededRandom } from "../../core/base/random.js";
-import { CompressionError } from "../../core/ports/index.js";
-import { NodeCompression } from "./compression.js";
-import { areFramesFinished } from "./zstd-frames.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { CompressionError } from "../../core/ports/index.ts";
+import { NodeCompression } from "./compression.ts";
+import { areFramesFinished } from "./zstd-frames.ts";
 
 const ZSTD = 4;
 const SKIPPABLE = Uint8Array.of(0x53, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 7, 7);

@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
-import type { DiskCompletion, DiskError } from "../../core/ports/index.js";
-import { processDescriptors } from "./descriptors.js";
-import { parentOf, syncDirectory } from "./directory-sync.js";
-import { diskError } from "./disk-error.js";
-import { retryWhileHeldAsync } from "./held-files.js";
+import type { DiskCompletion, DiskError } from "../../core/ports/index.ts";
+import { processDescriptors } from "./descriptors.ts";
+import { parentOf, syncDirectory } from "./directory-sync.ts";
+import { diskError } from "./disk-error.ts";
+import { retryWhileHeldAsync } from "./held-files.ts";
 
 /**
  * Replaces a small file atomically, so that a crash leaves either the old or the new file. Writes a

@@ -15,12 +15,12 @@ function runWith(openFiles: number, script: string): string {
   const parts = `
     const at = ${JSON.stringify(new URL(".", import.meta.url).href)};
     const root = ${JSON.stringify(root)};
-    const { NodeDisk } = await import(at + "disk.js");
-    const { processDescriptors } = await import(at + "descriptors.js");
-    const { openFileLimit } = await import(at + "open-file-limit.js");
-    const { FilePool, PooledFile } = await import(at + "../../core/storage/files/file-pool.js");
-    const { NodeLoop } = await import(at + "../time/loop.js");
-    const { NodeClock } = await import(at + "../time/clock.js");
+    const { NodeDisk } = await import(at + "disk.ts");
+    const { processDescriptors } = await import(at + "descriptors.ts");
+    const { openFileLimit } = await import(at + "open-file-limit.ts");
+    const { FilePool, PooledFile } = await import(at + "../../core/storage/files/file-pool.ts");
+    const { NodeLoop } = await import(at + "../time/loop.ts");
+    const { NodeClock } = await import(at + "../time/clock.ts");
     const { openSync } = await import("node:fs");
     const disk = new NodeDisk(new NodeLoop(new NodeClock()));
     const bytes = (text) => new TextEncoder().encode(text);
@@ -45,7 +45,7 @@ test("the reported open file limit matches the process's actual limit", { skip }
 });
 
 test("an open file limit that is too low is reported by doctor and prevents a broker from starting", { skip }, () => {
-  const main = new URL("../../../../bin/holdfast.js", import.meta.url).pathname;
+  const main = new URL("../../../bin/holdfast.js", import.meta.url).pathname;
   const run = (openFiles: number, ...args: string[]) =>
     spawnSync("sh", ["-c", `ulimit -n ${openFiles} && exec "$@"`, "sh", process.execPath, main, ...args], {
       encoding: "utf8",

@@ -1,7 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
-import { setTimeout } from "../time/real-time.js";
-import { openFileLimit } from "./open-file-limit.js";
+import { setTimeout } from "../time/real-time.ts";
+import { openFileLimit } from "./open-file-limit.ts";
 
 /**
  * Maximum number of concurrent short tasks that open their own file, such as replacing a

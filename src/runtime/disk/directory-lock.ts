@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
 import { createServer, type Server } from "node:net";
-import { isOutOfSpace } from "../../core/base/system-error.js";
-import { DiskError, type DiskLock } from "../../core/ports/index.js";
-import { diskError, withDiskErrors } from "./disk-error.js";
-import { tryLockFile } from "./file-lock.js";
+import { isOutOfSpace } from "../../core/base/system-error.ts";
+import { DiskError, type DiskLock } from "../../core/ports/index.ts";
+import { diskError, withDiskErrors } from "./disk-error.ts";
+import { tryLockFile } from "./file-lock.ts";
 
 export interface DirectoryLock extends DiskLock {
   /** Why the lock does not keep out the processes of other containers; absent if it does. */

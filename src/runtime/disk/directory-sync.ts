@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
-import type { DiskCompletion } from "../../core/ports/index.js";
-import { processDescriptors } from "./descriptors.js";
-import { diskError } from "./disk-error.js";
+import type { DiskCompletion } from "../../core/ports/index.ts";
+import { processDescriptors } from "./descriptors.ts";
+import { diskError } from "./disk-error.ts";
 
 /**
  * Whether directories are synced. Windows cannot open directories, and its file system journals

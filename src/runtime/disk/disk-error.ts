@@ -1,5 +1,5 @@
-import { DiskError } from "../../core/ports/index.js";
-import { withDiskName } from "./mounted-disk.js";
+import { DiskError } from "../../core/ports/index.ts";
+import { withDiskName } from "./mounted-disk.ts";
 
 /**
  * Converts an error from Node's file system functions to a DiskError with the system's error code.

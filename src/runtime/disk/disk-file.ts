@@ -1,11 +1,11 @@
 import * as fs from "node:fs";
-import { assert } from "../../core/base/assert.js";
-import { type DiskCompletion, DiskError, type DiskFile, type DiskReadCompletion } from "../../core/ports/index.js";
-import { setImmediate } from "../time/real-time.js";
-import type { Descriptors } from "./descriptors.js";
-import { captureDiskError, diskError, withDiskErrors } from "./disk-error.js";
-import { fileIdentity } from "./file-identity.js";
-import type { InlineWrites } from "./inline-writes.js";
+import { assert } from "../../core/base/assert.ts";
+import { type DiskCompletion, DiskError, type DiskFile, type DiskReadCompletion } from "../../core/ports/index.ts";
+import { setImmediate } from "../time/real-time.ts";
+import type { Descriptors } from "./descriptors.ts";
+import { captureDiskError, diskError, withDiskErrors } from "./disk-error.ts";
+import { fileIdentity } from "./file-identity.ts";
+import type { InlineWrites } from "./inline-writes.ts";
 
 /**
  * Number of unsynced bytes that triggers a flush even if no sync is required, because a full page

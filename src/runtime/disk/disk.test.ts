@@ -13,11 +13,11 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { DiskError, type DiskFile } from "../../core/ports/index.js";
-import { NodeClock } from "../time/clock.js";
-import { NodeLoop } from "../time/loop.js";
-import { processDescriptors } from "./descriptors.js";
-import { NodeDisk } from "./disk.js";
+import { DiskError, type DiskFile } from "../../core/ports/index.ts";
+import { NodeClock } from "../time/clock.ts";
+import { NodeLoop } from "../time/loop.ts";
+import { processDescriptors } from "./descriptors.ts";
+import { NodeDisk } from "./disk.ts";
 
 const root = mkdtempSync(join(tmpdir(), "holdfast-disk-"));
 after(() => rmSync(root, { recursive: true, force: true }));
@@ -285,7 +285,7 @@ test("a directory lock is exclusive within a process until it is released", () =
 
 test("the lock of a killed process is released immediately, even if its lock file remains", async () => {
   const path = folder();
-  const module = new URL("./directory-lock.js", import.meta.url).href;
+  const module = new URL("./directory-lock.ts", import.meta.url).href;
   const script = `import { lockDirectory } from ${JSON.stringify(module)}; lockDirectory(${JSON.stringify(path)}); console.log("held"); setInterval(() => {}, 1000);`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], {
     stdio: ["ignore", "pipe", "inherit"],

@@ -7,21 +7,21 @@ import type {
   DiskLock,
   DiskSpace,
   Logger,
-} from "../../core/ports/index.js";
-import { bootId } from "../time/boot-id.js";
-import type { NodeLoop } from "../time/loop.js";
-import { setImmediate } from "../time/real-time.js";
-import { AtomicWrite } from "./atomic-write.js";
-import { type Descriptors, processDescriptors } from "./descriptors.js";
-import { lockDirectory } from "./directory-lock.js";
-import { parentOf, SYNCS_DIRECTORIES, syncDirectory, syncDirectorySync } from "./directory-sync.js";
-import { diskError, withDiskErrors } from "./disk-error.js";
-import { NodeFile } from "./disk-file.js";
-import { renameWithOpenFiles, retryWhileHeld } from "./held-files.js";
-import { InlineWrites } from "./inline-writes.js";
-import { makeDirectories } from "./make-directories.js";
-import { TreeRemover } from "./tree-remover.js";
-import { unlinkNow } from "./unlink-now.js";
+} from "../../core/ports/index.ts";
+import { bootId } from "../time/boot-id.ts";
+import type { NodeLoop } from "../time/loop.ts";
+import { setImmediate } from "../time/real-time.ts";
+import { AtomicWrite } from "./atomic-write.ts";
+import { type Descriptors, processDescriptors } from "./descriptors.ts";
+import { lockDirectory } from "./directory-lock.ts";
+import { parentOf, SYNCS_DIRECTORIES, syncDirectory, syncDirectorySync } from "./directory-sync.ts";
+import { diskError, withDiskErrors } from "./disk-error.ts";
+import { NodeFile } from "./disk-file.ts";
+import { renameWithOpenFiles, retryWhileHeld } from "./held-files.ts";
+import { InlineWrites } from "./inline-writes.ts";
+import { makeDirectories } from "./make-directories.ts";
+import { TreeRemover } from "./tree-remover.ts";
+import { unlinkNow } from "./unlink-now.ts";
 
 /** Returns whether a file is a snapshot of the metadata, which Apache Kafka makes read-only once it is complete. */
 export function mayBeReadOnly(path: string): boolean {

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { SYNCS_DIRECTORIES } from "./directory-sync.js";
-import { renameWhenReleased } from "./held-files.js";
-import { makeDirectories } from "./make-directories.js";
+import { SYNCS_DIRECTORIES } from "./directory-sync.ts";
+import { renameWhenReleased } from "./held-files.ts";
+import { makeDirectories } from "./make-directories.ts";
 
 /**
  * Replaces a small file, so that a power loss leaves either the old or the new contents. The new

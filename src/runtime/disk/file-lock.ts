@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { DISTRIBUTION } from "../distribution.js";
+import { DISTRIBUTION, RUNS_FROM_SOURCES } from "../distribution.ts";
 
 /** The addon of fs-native-extensions. A length of 0 means the whole file. It throws the system's errors. */
 interface LockAddon {
@@ -28,6 +28,9 @@ export function tryLockFile(fd: number): boolean {
 /** See docs/decisions/0072-lock-directories-in-the-kernel.md for why this does not use the package's own loader. */
 function loadAddon(): LockAddon {
   const module = { exports: {} };
-  process.dlopen(module, fileURLToPath(new URL(`libraries/file-lock-linux-${process.arch}.node`, DISTRIBUTION)));
+  const path = RUNS_FROM_SOURCES
+    ? `../node_modules/fs-native-extensions/prebuilds/linux-${process.arch}/fs-native-extensions.node`
+    : `libraries/file-lock-linux-${process.arch}.node`;
+  process.dlopen(module, fileURLToPath(new URL(path, DISTRIBUTION)));
   return module.exports as LockAddon;
 }

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
-import { block } from "../time/block.js";
-import { setTimeout } from "../time/real-time.js";
+import { block } from "../time/block.ts";
+import { setTimeout } from "../time/real-time.ts";
 
 /**
  * Error codes that Windows returns on an attempt to create, rename or delete a file that a program

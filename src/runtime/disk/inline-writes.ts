@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
-import type { DiskCompletion, TurnTask } from "../../core/ports/index.js";
-import type { NodeLoop } from "../time/loop.js";
-import { performance } from "../time/real-time.js";
+import type { DiskCompletion, TurnTask } from "../../core/ports/index.ts";
+import type { NodeLoop } from "../time/loop.ts";
+import { performance } from "../time/real-time.ts";
 
 /**
  * Maximum size of a synchronous write, in bytes. Larger writes use the thread pool, because its

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { makeDirectories } from "./make-directories.js";
+import { makeDirectories } from "./make-directories.ts";
 
 test("missing parents are created, existing directories are kept, and conflicts throw", () => {
   const scratch = mkdtempSync(join(tmpdir(), "holdfast-directories-"));

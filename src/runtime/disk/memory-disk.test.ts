@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryDisk } from "./memory-disk.js";
+import { MemoryDisk } from "./memory-disk.ts";
 
 test("an atomic write stores the bytes of the call, even if the caller reuses its buffer", async () => {
   const disk = new MemoryDisk("boot");

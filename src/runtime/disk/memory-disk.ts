@@ -5,10 +5,10 @@ import type {
   DiskFile,
   DiskLock,
   DiskReadCompletion,
-} from "../../core/ports/index.js";
-import { FileBytes, MemoryTree } from "../../core/storage/files/memory-tree.js";
-import { setImmediate, wallMs } from "../time/real-time.js";
-import { captureDiskError } from "./disk-error.js";
+} from "../../core/ports/index.ts";
+import { FileBytes, MemoryTree } from "../../core/storage/files/memory-tree.ts";
+import { setImmediate, wallMs } from "../time/real-time.ts";
+import { captureDiskError } from "./disk-error.ts";
 
 /**
  * An in-memory disk for temporary clusters within one process. Like a real disk, it outlives its

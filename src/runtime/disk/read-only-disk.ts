@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
-import type { DiskFile } from "../../core/ports/index.js";
-import { processDescriptors } from "./descriptors.js";
-import { NodeDisk } from "./disk.js";
-import { withDiskErrors } from "./disk-error.js";
-import { NodeFile } from "./disk-file.js";
+import type { DiskFile } from "../../core/ports/index.ts";
+import { processDescriptors } from "./descriptors.ts";
+import { NodeDisk } from "./disk.ts";
+import { withDiskErrors } from "./disk-error.ts";
+import { NodeFile } from "./disk-file.ts";
 
 /** A disk that opens files only for reading, because a failing disk is often mounted read-only. */
 export class ReadOnlyDisk extends NodeDisk {

@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
-import type { DiskCompletion } from "../../core/ports/index.js";
-import { processDescriptors } from "./descriptors.js";
-import { diskError } from "./disk-error.js";
-import { retryWhileHeldAsync } from "./held-files.js";
+import type { DiskCompletion } from "../../core/ports/index.ts";
+import { processDescriptors } from "./descriptors.ts";
+import { diskError } from "./disk-error.ts";
+import { retryWhileHeldAsync } from "./held-files.ts";
 
 /** Queue of removals. The first one is in progress. */
 const queue: TreeRemover[] = [];

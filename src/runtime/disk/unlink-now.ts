@@ -1,5 +1,5 @@
 import * as fs from "node:fs";
-import type { Descriptors } from "./descriptors.js";
+import type { Descriptors } from "./descriptors.ts";
 
 /** On Windows, the name of a deleted file may remain in use while the file is open. */
 const LEAVES_OPEN_FILES = process.platform === "win32";

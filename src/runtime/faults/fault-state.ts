@@ -1,6 +1,6 @@
-import type { RequestFault } from "../../core/server/front/request-faults.js";
-import type { DiskDelay } from "./faultable-disk.js";
-import type { LinkCut } from "./faultable-network.js";
+import type { RequestFault } from "../../core/server/front/request-faults.ts";
+import type { DiskDelay } from "./faultable-disk.ts";
+import type { LinkCut } from "./faultable-network.ts";
 
 /** The faults that are currently injected into one broker. */
 export interface FaultState {

@@ -1,10 +1,10 @@
-import type { Disk, DiskCompletion, DiskFile, DiskReadCompletion, Timers } from "../../core/ports/index.js";
+import type { Disk, DiskCompletion, DiskFile, DiskReadCompletion, Timers } from "../../core/ports/index.ts";
 import {
   DISK_OPERATIONS,
   type DiskOperation,
   ForwardingDisk,
   ForwardingFile,
-} from "../../core/storage/files/forwarding-disk.js";
+} from "../../core/storage/files/forwarding-disk.ts";
 
 /** A fault that makes some operations of a disk slow, or makes them hang until it is healed. */
 export interface DiskDelay {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ConnectionHandler, Network, Timers, TimerTask } from "../../core/ports/index.js";
-import { FaultableNetwork } from "./faultable-network.js";
+import type { ConnectionHandler, Network, Timers, TimerTask } from "../../core/ports/index.ts";
+import { FaultableNetwork } from "./faultable-network.ts";
 
 test("a connection that is ended during a partition sends its data and then ends when the link is healed", () => {
   const calls: string[] = [];

@@ -1,4 +1,4 @@
-import { hostPortText } from "../../core/base/network-address.js";
+import { hostPortText } from "../../core/base/network-address.ts";
 import {
   type Connection,
   type ConnectionHandler,
@@ -8,8 +8,8 @@ import {
   type NetworkListener,
   type Timer,
   type Timers,
-} from "../../core/ports/index.js";
-import { ForwardingConnection } from "./forwarding-network.js";
+} from "../../core/ports/index.ts";
+import { ForwardingConnection } from "./forwarding-network.ts";
 
 /** A link, blocked in one or both directions, to the broker that listens on these ports. */
 export interface LinkCut {

@@ -1,4 +1,4 @@
-import type { Connection, ConnectionHandler, NetworkError } from "../../core/ports/index.js";
+import type { Connection, ConnectionHandler, NetworkError } from "../../core/ports/index.ts";
 
 /**
  * A connection that forwards calls to a socket, and the socket's events to a handler. Subclasses

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FAULTS_VARIABLE } from "./fault-state.js";
-import { takeFaultPermit } from "./node-faults.js";
+import { FAULTS_VARIABLE } from "./fault-state.ts";
+import { takeFaultPermit } from "./node-faults.ts";
 
 test("a permit for faults needs a long token, and is not passed on to child processes", () => {
   const environmentWith = (length: number) => ({ [FAULTS_VARIABLE]: JSON.stringify({ token: "t".repeat(length) }) });

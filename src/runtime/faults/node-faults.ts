@@ -1,9 +1,9 @@
-import type { Ports } from "../../core/ports/index.js";
-import { type RequestFault, RequestFaults } from "../../core/server/front/request-faults.js";
-import type { TimeSkip } from "../time/skipping-clock.js";
-import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "./fault-state.js";
-import { FaultableDisk, isDiskDelay } from "./faultable-disk.js";
-import { FaultableNetwork } from "./faultable-network.js";
+import type { Ports } from "../../core/ports/index.ts";
+import { type RequestFault, RequestFaults } from "../../core/server/front/request-faults.ts";
+import type { TimeSkip } from "../time/skipping-clock.ts";
+import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "./fault-state.ts";
+import { FaultableDisk, isDiskDelay } from "./faultable-disk.ts";
+import { FaultableNetwork } from "./faultable-network.ts";
 
 /** Injects faults into a broker's ports. Created only for brokers that permit fault injection. */
 export class NodeFaults {

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
-import { isHeld } from "../disk/held-files.js";
-import { block } from "../time/block.js";
-import type { VolatileDisk } from "./volatile-disk.js";
+import { isHeld } from "../disk/held-files.ts";
+import { block } from "../time/block.ts";
+import type { VolatileDisk } from "./volatile-disk.ts";
 
 /** Time that a process without power waits for its supervisor to kill it, in ms. */
 const KILL_WAIT_MS = 60_000;

@@ -1,4 +1,4 @@
-import type { DiskFile } from "../../core/ports/index.js";
+import type { DiskFile } from "../../core/ports/index.ts";
 
 const PAGE_BYTES = 4096;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Disk } from "../../core/ports/index.js";
-import { MemoryDisk } from "../disk/memory-disk.js";
-import { VolatileDisk } from "./volatile-disk.js";
+import type { Disk } from "../../core/ports/index.ts";
+import { MemoryDisk } from "../disk/memory-disk.ts";
+import { VolatileDisk } from "./volatile-disk.ts";
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 

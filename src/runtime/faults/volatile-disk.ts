@@ -1,6 +1,6 @@
-import type { Disk, DiskCompletion, DiskError, DiskFile } from "../../core/ports/index.js";
-import { ForwardingDisk, ForwardingFile } from "../../core/storage/files/forwarding-disk.js";
-import { UnsyncedFile } from "./unsynced-file.js";
+import type { Disk, DiskCompletion, DiskError, DiskFile } from "../../core/ports/index.ts";
+import { ForwardingDisk, ForwardingFile } from "../../core/storage/files/forwarding-disk.ts";
+import { UnsyncedFile } from "./unsynced-file.ts";
 
 /** The data that a power loss removed from a disk. */
 export interface Discarded {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readlinkSync } from "node:fs";
-import { bootId } from "../time/boot-id.js";
-import { monotonicNs } from "../time/real-time.js";
+import { bootId } from "../time/boot-id.ts";
+import { monotonicNs } from "../time/real-time.ts";
 
 /** The clock that timestamps events. */
 export interface EventClock {

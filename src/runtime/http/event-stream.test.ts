@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { test } from "node:test";
-import { EventFeed } from "../../core/base/events.js";
-import { TestPorts } from "../../core/storage/testing/ports.js";
-import { machineClock } from "./event-clock.js";
-import { EventStream, type TrafficChoice } from "./event-stream.js";
+import { EventFeed } from "../../core/base/events.ts";
+import { TestPorts } from "../../core/storage/testing/ports.ts";
+import { machineClock } from "./event-clock.ts";
+import { EventStream, type TrafficChoice } from "./event-stream.ts";
 
 test("without watchers, a broker keeps its startup traffic for a few seconds and then records only changes", () => {
   const ports = new TestPorts();

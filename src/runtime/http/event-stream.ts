@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type BrokerEvent, type EventFeed, type EventSubscriber, isTraffic } from "../../core/base/events.js";
-import type { Timer, Timers } from "../../core/ports/index.js";
-import type { EventClock } from "./event-clock.js";
+import { type BrokerEvent, type EventFeed, type EventSubscriber, isTraffic } from "../../core/base/events.ts";
+import type { Timer, Timers } from "../../core/ports/index.ts";
+import type { EventClock } from "./event-clock.ts";
 
 const CLOCK_HEADER = "Holdfast-Clock";
 

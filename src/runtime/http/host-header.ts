@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { isLoopback } from "../../core/base/network-address.js";
+import { isLoopback } from "../../core/base/network-address.ts";
 
 export const LOOPBACK_ADVICE = "Use a loopback host name, such as localhost, for this address.\n";
 

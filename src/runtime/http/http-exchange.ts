@@ -1,7 +1,7 @@
 import type { Agent, IncomingMessage } from "node:http";
 import type { SecureContextOptions } from "node:tls";
-import { setTimeout, wallMs } from "../time/real-time.js";
-import { tunnelStatusOf } from "./proxy.js";
+import { setTimeout, wallMs } from "../time/real-time.ts";
+import { tunnelStatusOf } from "./proxy.ts";
 
 /** Maximum total time to wait between the attempts of one request, in ms. */
 const MAX_RETRY_WAIT_MS = 10_000;

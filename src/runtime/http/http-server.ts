@@ -1,19 +1,19 @@
 import { timingSafeEqual } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { EventFeed } from "../../core/base/events.js";
-import { isLoopback } from "../../core/base/network-address.js";
-import { CatchUpCheck } from "../../core/server/health/catch-up.js";
-import type { HoldfastNode } from "../../core/server/node.js";
-import { type NodeFaults, parseFaultState } from "../faults/node-faults.js";
-import { cutPower } from "../faults/power-cut.js";
-import type { VolatileDisk } from "../faults/volatile-disk.js";
-import { SharedRuns } from "../metrics/shared-runs.js";
-import type { NodePorts } from "../process/ports.js";
-import { RELEASE } from "../release.js";
-import { type EventClock, machineClock } from "./event-clock.js";
-import { EventStream, TRAFFIC_CHOICES } from "./event-stream.js";
-import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.js";
-import { type LazyRegistry, SERVER_OPTIONS } from "./lazy-registry.js";
+import type { EventFeed } from "../../core/base/events.ts";
+import { isLoopback } from "../../core/base/network-address.ts";
+import { CatchUpCheck } from "../../core/server/health/catch-up.ts";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import { type NodeFaults, parseFaultState } from "../faults/node-faults.ts";
+import { cutPower } from "../faults/power-cut.ts";
+import type { VolatileDisk } from "../faults/volatile-disk.ts";
+import { SharedRuns } from "../metrics/shared-runs.ts";
+import type { NodePorts } from "../process/ports.ts";
+import { RELEASE } from "../release.ts";
+import { type EventClock, machineClock } from "./event-clock.ts";
+import { EventStream, TRAFFIC_CHOICES } from "./event-stream.ts";
+import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.ts";
+import { type LazyRegistry, SERVER_OPTIONS } from "./lazy-registry.ts";
 
 /** The objects through which a supervisor injects faults, and the token that it must send. */
 interface FaultControl {
@@ -195,7 +195,7 @@ export class HttpServer {
 
   private sendMetrics(response: ServerResponse): void {
     // The library is loaded on the first scrape, because most test clusters are never scraped.
-    this.metrics ??= import("../metrics/metrics.js").then(({ NodeMetrics }) => {
+    this.metrics ??= import("../metrics/metrics.ts").then(({ NodeMetrics }) => {
       const metrics = new NodeMetrics(this.node, this.ports);
       return new SharedRuns(() => metrics.gather());
     });

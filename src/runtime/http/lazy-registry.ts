@@ -1,16 +1,16 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { isLoopback } from "../../core/base/network-address.js";
-import type { ListenerConfig } from "../../core/config/node-config.js";
-import { usesTls } from "../../core/config/security/login-settings.js";
-import { registryListener } from "../../core/config/security/registry-listener.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { BrokerScope } from "../../core/server/front/scope.js";
-import type { HoldfastNode } from "../../core/server/node.js";
-import type { RegistryHost, RegistryServer } from "../../registry/server.js";
-import type { TlsContexts } from "../network/tls-contexts.js";
-import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.js";
-import { nodeHttp } from "./node-http.js";
+import { isLoopback } from "../../core/base/network-address.ts";
+import type { ListenerConfig } from "../../core/config/node-config.ts";
+import { usesTls } from "../../core/config/security/login-settings.ts";
+import { registryListener } from "../../core/config/security/registry-listener.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { BrokerScope } from "../../core/server/front/scope.ts";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import type { RegistryHost, RegistryServer } from "../../registry/server.ts";
+import type { TlsContexts } from "../network/tls-contexts.ts";
+import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.ts";
+import { nodeHttp } from "./node-http.ts";
 
 /** A bearer token that lists many groups exceeds Node's default limit. */
 export const SERVER_OPTIONS = { maxHeaderSize: 128 * 1024 };

@@ -7,8 +7,8 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { setDefaultCACertificates } from "node:tls";
 import { Worker } from "node:worker_threads";
-import { CertificateAuthority } from "../../cluster/security/certificates.js";
-import { proxyFor, tunnelStatusOf } from "./proxy.js";
+import { CertificateAuthority } from "../../cluster/security/certificates.ts";
+import { proxyFor, tunnelStatusOf } from "./proxy.ts";
 
 /** A server with TLS behind two proxies: one opens tunnels, and the other uses TLS itself. */
 const SERVERS = `

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { proxyFor } from "./proxy.js";
+import { proxyFor } from "./proxy.ts";
 
 test("the address's scheme selects the variable, whose login is never shown", () => {
   const environment = {

@@ -1,17 +1,17 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { apiByKey } from "../../core/protocol/apis.js";
-import type { RaftNode } from "../../core/raft/raft-node.js";
-import type { Partition } from "../../core/replication/partition.js";
-import type { ReplicaManager } from "../../core/replication/replica-manager.js";
-import type { TopicStats } from "../../core/replication/topic-stats.js";
-import type { ServerMetrics } from "../../core/server/front/server-metrics.js";
-import { lacksReplica } from "../../core/server/health/cluster-findings.js";
-import type { HoldfastNode } from "../../core/server/node.js";
-import { exposeDamage } from "./damage-metrics.js";
-import { exposeDisks } from "./disk-metrics.js";
-import type { Exposition } from "./exposition.js";
-import { exposeHealth } from "./health-metrics.js";
-import { exposeThrottles } from "./throttle-metrics.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { apiByKey } from "../../core/protocol/apis.ts";
+import type { RaftNode } from "../../core/raft/raft-node.ts";
+import type { Partition } from "../../core/replication/partition.ts";
+import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
+import type { TopicStats } from "../../core/replication/topic-stats.ts";
+import type { ServerMetrics } from "../../core/server/front/server-metrics.ts";
+import { lacksReplica } from "../../core/server/health/cluster-findings.ts";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import { exposeDamage } from "./damage-metrics.ts";
+import { exposeDisks } from "./disk-metrics.ts";
+import type { Exposition } from "./exposition.ts";
+import { exposeHealth } from "./health-metrics.ts";
+import { exposeThrottles } from "./throttle-metrics.ts";
 
 // Metric names match those that Strimzi's JMX exporter configuration uses for Apache Kafka.
 

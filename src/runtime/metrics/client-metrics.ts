@@ -1,6 +1,6 @@
-import type { ClientTelemetry, ReportingClient } from "../../core/server/telemetry/client-telemetry.js";
-import type { Series } from "../../core/server/telemetry/series.js";
-import type { Exposition } from "./exposition.js";
+import type { ClientTelemetry, ReportingClient } from "../../core/server/telemetry/client-telemetry.ts";
+import type { Series } from "../../core/server/telemetry/series.ts";
+import type { Exposition } from "./exposition.ts";
 
 /** Adds the metrics that clients have pushed. Their prefix keeps a client from imitating the broker's own metrics. */
 export function* exposeClients(telemetry: ClientTelemetry, into: Exposition): Iterable<void> {

@@ -1,14 +1,14 @@
-import { hostPortText } from "../../core/base/network-address.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { Ports } from "../../core/ports/index.js";
-import type { ReplicaManager } from "../../core/replication/replica-manager.js";
-import type { HoldfastNode } from "../../core/server/node.js";
-import type { Tiers } from "../../core/tiers/tiers.js";
-import type { Exposition } from "./exposition.js";
-import { chooseGroups } from "./group-choice.js";
-import { exposeMembers, exposeOffsets, fetchCommittedOffsets, findEnds } from "./group-metrics.js";
-import { describeShareGroups, exposeShares } from "./share-metrics.js";
-import { exposeTiers } from "./tier-metrics.js";
+import { hostPortText } from "../../core/base/network-address.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { Ports } from "../../core/ports/index.ts";
+import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import type { Tiers } from "../../core/tiers/tiers.ts";
+import type { Exposition } from "./exposition.ts";
+import { chooseGroups } from "./group-choice.ts";
+import { exposeMembers, exposeOffsets, fetchCommittedOffsets, findEnds } from "./group-metrics.ts";
+import { describeShareGroups, exposeShares } from "./share-metrics.ts";
+import { exposeTiers } from "./tier-metrics.ts";
 
 // Metric names match those of kafka_exporter. Each broker reports only the partitions that it leads
 // and the groups that it coordinates, so summing over all brokers counts nothing twice.

@@ -1,5 +1,5 @@
-import type { HoldfastNode } from "../../core/server/node.js";
-import type { Exposition } from "./exposition.js";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import type { Exposition } from "./exposition.ts";
 
 /** Adds the metrics about damage, repairs, and set-aside and kept data. */
 export function exposeDamage(node: HoldfastNode, into: Exposition): void {

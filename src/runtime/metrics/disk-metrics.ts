@@ -1,5 +1,5 @@
-import type { HoldfastNode } from "../../core/server/node.js";
-import type { Exposition } from "./exposition.js";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import type { Exposition } from "./exposition.ts";
 
 /** Adds the metrics about disk space and durability. */
 export function exposeDisks({ logs, config, acksAfterSync }: HoldfastNode, into: Exposition): void {

@@ -1,11 +1,11 @@
-import type { CallHandler } from "../../core/client/peer-link.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { Ports } from "../../core/ports/index.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { portsToBrokers } from "../../core/security/login/peer-ports.js";
-import { BrokerLinks } from "../../core/transactions/broker-links.js";
+import type { CallHandler } from "../../core/client/peer-link.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { Ports } from "../../core/ports/index.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { portsToBrokers } from "../../core/security/login/peer-ports.ts";
+import { BrokerLinks } from "../../core/transactions/broker-links.ts";
 
 /** Maximum time to wait for a leader's response during a scrape, in ms. */
 const RESPONSE_TIMEOUT_MS = 1_000;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Exposition } from "./exposition.js";
+import { Exposition } from "./exposition.ts";
 
 test("families, samples and labels are written in the Prometheus text format", () => {
   const exposition = new Exposition();

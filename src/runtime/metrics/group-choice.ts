@@ -1,9 +1,9 @@
-import { heapPart, type MemoryBudget } from "../../core/config/memory/budget.js";
-import type { Group } from "../../core/groups/group.js";
-import type { GroupShard } from "../../core/groups/group-shard.js";
-import { ShareGroup } from "../../core/groups/share/group.js";
-import type { SharePartition } from "../../core/shares/share-partition.js";
-import { forEachInSlices } from "./slices.js";
+import { heapPart, type MemoryBudget } from "../../core/config/memory/budget.ts";
+import type { Group } from "../../core/groups/group.ts";
+import type { GroupShard } from "../../core/groups/group-shard.ts";
+import { ShareGroup } from "../../core/groups/share/group.ts";
+import type { SharePartition } from "../../core/shares/share-partition.ts";
+import { forEachInSlices } from "./slices.ts";
 
 /** Approximate memory that a scrape needs for a group, topic or partition, apart from the names in its two series. */
 const ENTRY_BYTES = 350;

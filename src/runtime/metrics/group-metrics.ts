@@ -1,12 +1,12 @@
-import type { NodeConfig } from "../../core/config/node-config.js";
-import type { Group } from "../../core/groups/group.js";
-import type { GroupCoordinator } from "../../core/groups/group-coordinator.js";
-import type { FetchResult } from "../../core/groups/group-request.js";
-import type { Ports, Timers } from "../../core/ports/index.js";
-import type { ReplicaManager } from "../../core/replication/replica-manager.js";
-import { endOffsetsAtLeaders } from "./ends-at-leaders.js";
-import type { Exposition } from "./exposition.js";
-import { forEachInSlices } from "./slices.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import type { Group } from "../../core/groups/group.ts";
+import type { GroupCoordinator } from "../../core/groups/group-coordinator.ts";
+import type { FetchResult } from "../../core/groups/group-request.ts";
+import type { Ports, Timers } from "../../core/ports/index.ts";
+import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
+import { endOffsetsAtLeaders } from "./ends-at-leaders.ts";
+import type { Exposition } from "./exposition.ts";
+import { forEachInSlices } from "./slices.ts";
 
 /** Maximum time to wait for the groups' offsets during a scrape, in ms. */
 const OFFSETS_TIMEOUT_MS = 1_000;

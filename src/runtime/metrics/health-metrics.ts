@@ -1,7 +1,7 @@
-import { GROUP_CAUSES } from "../../core/server/applications/group-verdict.js";
-import { CAUSE_NAMES, CAUSES } from "../../core/server/health/findings.js";
-import type { HoldfastNode } from "../../core/server/node.js";
-import type { Exposition } from "./exposition.js";
+import { GROUP_CAUSES } from "../../core/server/applications/group-verdict.ts";
+import { CAUSE_NAMES, CAUSES } from "../../core/server/health/findings.ts";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import type { Exposition } from "./exposition.ts";
 
 /** Adds the findings of the health model, on which the alerts are based. */
 export function* exposeHealth({ health }: HoldfastNode, into: Exposition): Iterable<void> {

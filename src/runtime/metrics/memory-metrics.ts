@@ -1,9 +1,9 @@
-import { MEMORY_SHARES, type MemoryShares } from "../../core/config/memory/budget.js";
-import { STATE_KINDS } from "../../core/config/memory/state-kinds.js";
-import type { HoldfastNode } from "../../core/server/node.js";
-import type { StateGuard } from "../../core/server/state/state-guard.js";
-import type { NodePorts } from "../process/ports.js";
-import type { Exposition } from "./exposition.js";
+import { MEMORY_SHARES, type MemoryShares } from "../../core/config/memory/budget.ts";
+import { STATE_KINDS } from "../../core/config/memory/state-kinds.ts";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import type { StateGuard } from "../../core/server/state/state-guard.ts";
+import type { NodePorts } from "../process/ports.ts";
+import type { Exposition } from "./exposition.ts";
 
 /** Adds the memory budget, and how much of each share is in use. */
 export function exposeMemory({ config, parts }: HoldfastNode, ports: NodePorts, into: Exposition): void {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SharedRuns } from "./shared-runs.js";
-import { runInSlices } from "./slices.js";
+import { SharedRuns } from "./shared-runs.ts";
+import { runInSlices } from "./slices.ts";
 
 test("a sliced task runs its steps in order and yields to the event loop between slices", async () => {
   const done: string[] = [];

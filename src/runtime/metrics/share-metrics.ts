@@ -1,12 +1,12 @@
-import type { MemoryBudget } from "../../core/config/memory/budget.js";
-import type { Group } from "../../core/groups/group.js";
-import { ShareGroup } from "../../core/groups/share/group.js";
-import type { Timers } from "../../core/ports/index.js";
-import { AcknowledgeType } from "../../core/shares/acknowledgements.js";
-import type { DescribedTopic } from "../../core/shares/share-offsets.js";
-import type { Shares } from "../../core/shares/shares.js";
-import type { Exposition } from "./exposition.js";
-import { chooseSharePartitions, recordsInFlight } from "./group-choice.js";
+import type { MemoryBudget } from "../../core/config/memory/budget.ts";
+import type { Group } from "../../core/groups/group.ts";
+import { ShareGroup } from "../../core/groups/share/group.ts";
+import type { Timers } from "../../core/ports/index.ts";
+import { AcknowledgeType } from "../../core/shares/acknowledgements.ts";
+import type { DescribedTopic } from "../../core/shares/share-offsets.ts";
+import type { Shares } from "../../core/shares/shares.ts";
+import type { Exposition } from "./exposition.ts";
+import { chooseSharePartitions, recordsInFlight } from "./group-choice.ts";
 
 /** Maximum time to wait for share coordinators and leaders during a scrape, in ms. */
 const RESPONSE_TIMEOUT_MS = 1_000;

@@ -1,4 +1,4 @@
-import { performance, setImmediate } from "../time/real-time.js";
+import { performance, setImmediate } from "../time/real-time.ts";
 
 /** Maximum time to run before yielding to the event loop, in ms. */
 const SLICE_MS = 5;

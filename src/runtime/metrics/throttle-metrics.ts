@@ -1,6 +1,6 @@
-import type { ReplicaManager } from "../../core/replication/replica-manager.js";
-import { THROTTLE_SIDES } from "../../core/replication/throttles/replication-throttles.js";
-import type { Exposition } from "./exposition.js";
+import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
+import { THROTTLE_SIDES } from "../../core/replication/throttles/replication-throttles.ts";
+import type { Exposition } from "./exposition.ts";
 
 /** Adds the metrics about replication throttles. */
 export function exposeThrottles(replicas: ReplicaManager, into: Exposition): void {

@@ -1,5 +1,5 @@
-import type { Tiers } from "../../core/tiers/tiers.js";
-import type { Exposition } from "./exposition.js";
+import type { Tiers } from "../../core/tiers/tiers.ts";
+import type { Exposition } from "./exposition.ts";
 
 /** Adds the metrics of tiered storage. Only its leader reports a partition. Yields after each partition. */
 export function* exposeTiers(tiers: Tiers, into: Exposition): Iterable<void> {

@@ -1,5 +1,5 @@
-import type { TurnWatch } from "../time/turn-watch.js";
-import type { Exposition } from "./exposition.js";
+import type { TurnWatch } from "../time/turn-watch.ts";
+import type { Exposition } from "./exposition.ts";
 
 /**
  * Adds metrics about event loop turns since startup. A broker whose loop stalls for more than a

@@ -1,7 +1,7 @@
 import type { LookupAddress } from "node:dns";
 import type { LookupFunction } from "node:net";
-import { NetworkError, type Timer, type Timers, type TimerTask } from "../../core/ports/index.js";
-import type { HostNames } from "./host-names.js";
+import { NetworkError, type Timer, type Timers, type TimerTask } from "../../core/ports/index.ts";
+import type { HostNames } from "./host-names.ts";
 
 /** Time for which a connection waits for its peer before the peer's address is checked, in ms. */
 const ADDRESS_CHECK_MS = 1000;

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Handshake, ListenHandler } from "../../core/ports/index.js";
+import type { Handshake, ListenHandler } from "../../core/ports/index.ts";
 
 /**
  * Tracks a listener's TLS handshakes and notifies the listener's handler when each one starts and

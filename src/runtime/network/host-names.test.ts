@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Logger, Timers, TimerTask } from "../../core/ports/index.js";
-import { AddressWatch } from "./address-watch.js";
-import { HostNames, type OnAddresses } from "./host-names.js";
+import type { Logger, Timers, TimerTask } from "../../core/ports/index.ts";
+import { AddressWatch } from "./address-watch.ts";
+import { HostNames, type OnAddresses } from "./host-names.ts";
 
 /** Host names whose lookups and timers end when the test says so. */
 class Names {

@@ -1,6 +1,6 @@
 import type { LookupAddress } from "node:dns";
 import { isIP } from "node:net";
-import type { Logger, Timers } from "../../core/ports/index.js";
+import type { Logger, Timers } from "../../core/ports/index.ts";
 
 /** Receives all addresses of a host, or an error and none. */
 export type OnAddresses = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void;

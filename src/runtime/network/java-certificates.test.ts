@@ -1,9 +1,9 @@
 // Certificates that Java accepts, and that OpenSSL rejects with its usual settings.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CertificateAuthority, type CertifiedKey } from "../../cluster/security/certificates.js";
-import { nextStep } from "./store-replacement.js";
-import { contexts, exchange } from "./tls.test.support.js";
+import { CertificateAuthority, type CertifiedKey } from "../../cluster/security/certificates.ts";
+import { nextStep } from "./store-replacement.ts";
+import { contexts, exchange } from "./tls.test.support.ts";
 
 /** A root with the extended key usage serverAuth only, valid for 100 years. */
 const FOR_SERVERS = {

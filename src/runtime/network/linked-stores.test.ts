@@ -3,10 +3,10 @@ import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { CertificateAuthority } from "../../cluster/security/certificates.js";
-import { certificateFindings } from "../../core/server/health/resource-findings.js";
-import { LinkedStores } from "./linked-stores.js";
-import { contexts, exchange } from "./tls.test.support.js";
+import { CertificateAuthority } from "../../cluster/security/certificates.ts";
+import { certificateFindings } from "../../core/server/health/resource-findings.ts";
+import { LinkedStores } from "./linked-stores.ts";
+import { contexts, exchange } from "./tls.test.support.ts";
 
 const skip = process.platform === "win32" && "symbolic links need a privilege on Windows";
 const authority = new CertificateAuthority("CA");

@@ -1,9 +1,9 @@
 import { realpath } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { Logger } from "../../core/ports/index.js";
-import { setTimeout } from "../time/real-time.js";
-import { SECRET_FILES } from "./store-settings.js";
-import type { TlsContexts } from "./tls-contexts.js";
+import type { Logger } from "../../core/ports/index.ts";
+import { setTimeout } from "../time/real-time.ts";
+import { SECRET_FILES } from "./store-settings.ts";
+import type { TlsContexts } from "./tls-contexts.ts";
 
 const POLL_MS = 5000;
 /** Time for all nodes to take a step towards a new authority. By default, a kubelet sees a Secret within 90 s. */

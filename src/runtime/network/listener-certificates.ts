@@ -1,7 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
-import type { ListenerCertificate } from "../../core/ports/tls-stores.js";
-import { readPem } from "./key-stores/pem.js";
+import type { ListenerCertificate } from "../../core/ports/tls-stores.ts";
+import { readPem } from "./key-stores/pem.ts";
 
 /** Returns the certificates that the listeners present, and the trusted ones that issued them. */
 export function listenerCertificates(servers: ReadonlyMap<string, TlsOptions>): ListenerCertificate[] {

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { createConnection, createServer, type Socket } from "node:net";
 import { test } from "node:test";
-import { nodeConfigOf } from "../../core/config/node-config-from.js";
+import { nodeConfigOf } from "../../core/config/node-config-from.ts";
 import type {
   Connection,
   ConnectionHandler,
   ListenHandler,
   NetworkError,
   NetworkListener,
-} from "../../core/ports/index.js";
-import { NodeClock } from "../time/clock.js";
-import { NodeLoop } from "../time/loop.js";
-import { NodeTimers } from "../time/timers.js";
-import { NodeNetwork, networkSettings } from "./network.js";
+} from "../../core/ports/index.ts";
+import { NodeClock } from "../time/clock.ts";
+import { NodeLoop } from "../time/loop.ts";
+import { NodeTimers } from "../time/timers.ts";
+import { NodeNetwork, networkSettings } from "./network.ts";
 
 const clock = new NodeClock();
 const loop = new NodeLoop(clock);

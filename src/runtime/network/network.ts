@@ -1,12 +1,12 @@
 import { createServer, type Server, type ServerOpts, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import type { ConnectionHandler, ListenHandler, Logger, Network, NetworkListener } from "../../core/ports/index.js";
-import type { NodeLoop } from "../time/loop.js";
-import type { NodeTimers } from "../time/timers.js";
-import { Handshakes } from "./handshakes.js";
-import { HostNames } from "./host-names.js";
-import { ReceiveBuffers } from "./receive-buffers.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import type { ConnectionHandler, ListenHandler, Logger, Network, NetworkListener } from "../../core/ports/index.ts";
+import type { NodeLoop } from "../time/loop.ts";
+import type { NodeTimers } from "../time/timers.ts";
+import { Handshakes } from "./handshakes.ts";
+import { HostNames } from "./host-names.ts";
+import { ReceiveBuffers } from "./receive-buffers.ts";
 import {
   acceptSocket,
   connectSocket,
@@ -14,10 +14,10 @@ import {
   networkError,
   type SocketConnection,
   type SocketResources,
-} from "./socket-connection.js";
-import type { TlsContexts } from "./tls-contexts.js";
-import { TlsMemory } from "./tls-memory.js";
-import { WritePacer } from "./write-pacer.js";
+} from "./socket-connection.ts";
+import type { TlsContexts } from "./tls-contexts.ts";
+import { TlsMemory } from "./tls-memory.ts";
+import { WritePacer } from "./write-pacer.ts";
 
 export interface NetworkSettings {
   /** `socket.connection.setup.timeout.ms`: timeout for establishing a connection. */

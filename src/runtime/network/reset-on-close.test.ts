@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { test } from "node:test";
 import { createServer as createTlsServer } from "node:tls";
-import { CertificateAuthority } from "../../cluster/security/certificates.js";
-import { contexts, networkWith } from "./tls.test.support.js";
+import { CertificateAuthority } from "../../cluster/security/certificates.ts";
+import { contexts, networkWith } from "./tls.test.support.ts";
 
 const authority = new CertificateAuthority("CA");
 const { key, certificate } = authority.issue("broker", ["127.0.0.1"]);

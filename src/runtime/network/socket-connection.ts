@@ -1,6 +1,6 @@
 import { connect, isIP, Socket } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
-import { hostPortText } from "../../core/base/network-address.js";
+import { hostPortText } from "../../core/base/network-address.ts";
 import {
   type Connection,
   type ConnectionHandler,
@@ -10,16 +10,16 @@ import {
   type Timers,
   type TimerTask,
   type TurnTask,
-} from "../../core/ports/index.js";
-import { remainingChunks } from "../disk/disk-file.js";
-import type { NodeLoop } from "../time/loop.js";
-import { AddressWatch } from "./address-watch.js";
-import { writeDirectly } from "./direct-write.js";
-import type { HostNames } from "./host-names.js";
-import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buffers.js";
-import { resetOnClose } from "./reset-on-close.js";
-import { MIN_WRITE_BYTES, type TlsMemory } from "./tls-memory.js";
-import type { PacedWriter, WritePacer } from "./write-pacer.js";
+} from "../../core/ports/index.ts";
+import { remainingChunks } from "../disk/disk-file.ts";
+import type { NodeLoop } from "../time/loop.ts";
+import { AddressWatch } from "./address-watch.ts";
+import { writeDirectly } from "./direct-write.ts";
+import type { HostNames } from "./host-names.ts";
+import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buffers.ts";
+import { resetOnClose } from "./reset-on-close.ts";
+import { MIN_WRITE_BYTES, type TlsMemory } from "./tls-memory.ts";
+import type { PacedWriter, WritePacer } from "./write-pacer.ts";
 
 /** Idle time after which the kernel probes whether the peer's machine is alive, in ms. */
 export const KEEP_ALIVE_MS = 60_000;

@@ -1,9 +1,9 @@
 import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions, TlsOptions } from "node:tls";
-import type { NamedValues } from "../../core/config/listener-values.js";
-import { asTrustAnchor, isAnchored } from "./key-stores/chains.js";
-import { readPem } from "./key-stores/pem.js";
-import { TlsSettingError } from "./tls-setting-error.js";
+import type { NamedValues } from "../../core/config/listener-values.ts";
+import { asTrustAnchor, isAnchored } from "./key-stores/chains.ts";
+import { readPem } from "./key-stores/pem.ts";
+import { TlsSettingError } from "./tls-setting-error.ts";
 
 // The rules for replacing a running listener's stores. The checks throw a TlsSettingError.
 

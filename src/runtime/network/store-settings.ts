@@ -2,17 +2,17 @@ import type { KeyObject, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
-import type { BrokerNames } from "../../core/config/catalogue.js";
-import { decodeLossily } from "../../core/config/file-text.js";
-import type { NamedValues } from "../../core/config/listener-values.js";
-import { readProblem } from "../process/config-files.js";
-import { wallMs } from "../time/real-time.js";
-import { asTrustAnchor, chainOf } from "./key-stores/chains.js";
-import { readJks } from "./key-stores/jks.js";
-import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-stores/key-store.js";
-import { readPem } from "./key-stores/pem.js";
-import { readPkcs12 } from "./key-stores/pkcs12.js";
-import { TlsSettingError } from "./tls-setting-error.js";
+import type { BrokerNames } from "../../core/config/catalogue.ts";
+import { decodeLossily } from "../../core/config/file-text.ts";
+import type { NamedValues } from "../../core/config/listener-values.ts";
+import { readProblem } from "../process/config-files.ts";
+import { wallMs } from "../time/real-time.ts";
+import { asTrustAnchor, chainOf } from "./key-stores/chains.ts";
+import { readJks } from "./key-stores/jks.ts";
+import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-stores/key-store.ts";
+import { readPem } from "./key-stores/pem.ts";
+import { readPkcs12 } from "./key-stores/pkcs12.ts";
+import { TlsSettingError } from "./tls-setting-error.ts";
 
 // Turns the configs of a key store and a trust store into TLS options. A file's format is detected
 // from its content, so `ssl.keystore.type` has no effect.

@@ -1,16 +1,16 @@
 import type { ConnectionOptions, SecureContext, SecureContextOptions, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
-import { assert } from "../../core/base/assert.js";
-import { clientAuthOf, ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { tlsListenersOf } from "../../core/config/security/login-settings.js";
-import { isListenerTlsStore } from "../../core/config/synonyms.js";
-import type { TlsReplacement, TlsStores } from "../../core/ports/index.js";
-import type { ListenerCertificate } from "../../core/ports/tls-stores.js";
-import { listenerCertificates } from "./listener-certificates.js";
-import { nextStep, requireMutualTrust, requireSameNames } from "./store-replacement.js";
-import { TlsSettingError } from "./tls-setting-error.js";
-import { secureContextOptions } from "./tls-settings.js";
+import { assert } from "../../core/base/assert.ts";
+import { clientAuthOf, ListenerValues, type NamedValues } from "../../core/config/listener-values.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { tlsListenersOf } from "../../core/config/security/login-settings.ts";
+import { isListenerTlsStore } from "../../core/config/synonyms.ts";
+import type { TlsReplacement, TlsStores } from "../../core/ports/index.ts";
+import type { ListenerCertificate } from "../../core/ports/tls-stores.ts";
+import { listenerCertificates } from "./listener-certificates.ts";
+import { nextStep, requireMutualTrust, requireSameNames } from "./store-replacement.ts";
+import { TlsSettingError } from "./tls-setting-error.ts";
+import { secureContextOptions } from "./tls-settings.ts";
 
 /** Timeout for a TLS handshake, in ms. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;

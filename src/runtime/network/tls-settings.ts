@@ -1,8 +1,8 @@
 import { constants } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
-import type { NamedValues } from "../../core/config/listener-values.js";
-import { keyOptions, trustOptions } from "./store-settings.js";
-import { TlsSettingError } from "./tls-setting-error.js";
+import type { NamedValues } from "../../core/config/listener-values.ts";
+import { keyOptions, trustOptions } from "./store-settings.ts";
+import { TlsSettingError } from "./tls-setting-error.ts";
 
 const SUITES = "ssl.cipher.suites";
 const VERSIONS = ["TLSv1.2", "TLSv1.3"] as const;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { MIN_WRITE_BYTES, TlsMemory } from "./tls-memory.js";
-import { WritePacer } from "./write-pacer.js";
+import { MIN_WRITE_BYTES, TlsMemory } from "./tls-memory.ts";
+import { WritePacer } from "./write-pacer.ts";
 
 const MIB = 2 ** 20;
 

@@ -1,11 +1,11 @@
-import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import type { Connection, NetworkError } from "../../core/ports/index.js";
-import { certificateSubject } from "../../core/security/certificate-subject.js";
-import { NodeClock } from "../time/clock.js";
-import { NodeLoop } from "../time/loop.js";
-import { NodeTimers } from "../time/timers.js";
-import { NodeNetwork } from "./network.js";
-import { TlsContexts } from "./tls-contexts.js";
+import { nodeConfigOf } from "../../core/config/node-config-from.ts";
+import type { Connection, NetworkError } from "../../core/ports/index.ts";
+import { certificateSubject } from "../../core/security/certificate-subject.ts";
+import { NodeClock } from "../time/clock.ts";
+import { NodeLoop } from "../time/loop.ts";
+import { NodeTimers } from "../time/timers.ts";
+import { NodeNetwork } from "./network.ts";
+import { TlsContexts } from "./tls-contexts.ts";
 
 /** Returns the TLS contexts of a node whose brokers use TLS. */
 export function contexts(properties: Readonly<Record<string, string>>): TlsContexts {

@@ -7,11 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
-import { CertificateAuthority } from "../../cluster/security/certificates.js";
-import type { Connection, Handshake, ListenHandler } from "../../core/ports/index.js";
-import { certificateFindings } from "../../core/server/health/resource-findings.js";
-import { KEY_STORES } from "./key-stores/examples.test.support.js";
-import { contexts, exchange, networkWith } from "./tls.test.support.js";
+import { CertificateAuthority } from "../../cluster/security/certificates.ts";
+import type { Connection, Handshake, ListenHandler } from "../../core/ports/index.ts";
+import { certificateFindings } from "../../core/server/health/resource-findings.ts";
+import { KEY_STORES } from "./key-stores/examples.test.support.ts";
+import { contexts, exchange, networkWith } from "./tls.test.support.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-tls-"));
 after(() => rmSync(folder, { recursive: true }));

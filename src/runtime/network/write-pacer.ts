@@ -1,4 +1,4 @@
-import { performance, setImmediate } from "../time/real-time.js";
+import { performance, setImmediate } from "../time/real-time.ts";
 
 /** Time for writes in a turn, as a share of the time that other work took in the previous one, and its bounds in ms. */
 const TURN_SHARE = 0.5;

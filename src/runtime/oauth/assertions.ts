@@ -1,8 +1,8 @@
 import { createPrivateKey, type KeyObject, randomUUID } from "node:crypto";
 import { SignJWT } from "jose";
-import type { IssuerSource } from "../../core/ports/index.js";
-import { wallMs } from "../time/real-time.js";
-import { IssuerError, readSmallFile, readTokenFile } from "./issuer-requests.js";
+import type { IssuerSource } from "../../core/ports/index.ts";
+import { wallMs } from "../time/real-time.ts";
+import { IssuerError, readSmallFile, readTokenFile } from "./issuer-requests.ts";
 
 /** Returns an assertion (RFC 7523). Files are read each time, because they may be replaced. Throws an `IssuerError`. */
 export async function createAssertion(source: NonNullable<IssuerSource["assertion"]>): Promise<string> {

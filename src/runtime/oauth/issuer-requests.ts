@@ -1,15 +1,15 @@
 import { open } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
 import { fileURLToPath } from "node:url";
-import { decodeTextFile } from "../../core/config/file-text.js";
+import { decodeTextFile } from "../../core/config/file-text.ts";
 import {
   type ExchangeOptions,
   exchange,
   type HttpOutcome,
   type HttpRequest,
   retryAdvice,
-} from "../http/http-exchange.js";
-import { type HttpProxy, proxyFor } from "../http/proxy.js";
+} from "../http/http-exchange.ts";
+import { type HttpProxy, proxyFor } from "../http/proxy.ts";
 
 /** Maximum size of a key set, a token response or a file, in bytes. */
 const MAX_BYTES = 1024 * 1024;

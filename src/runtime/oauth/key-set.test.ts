@@ -5,10 +5,10 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { SignJWT } from "jose";
-import type { Logger, SignedTokenRules } from "../../core/ports/index.js";
-import { readDocument, requestToken } from "./issuer-requests.js";
-import { KeySet } from "./key-set.js";
-import { checkSigned } from "./token-checks.js";
+import type { Logger, SignedTokenRules } from "../../core/ports/index.ts";
+import { readDocument, requestToken } from "./issuer-requests.ts";
+import { KeySet } from "./key-set.ts";
+import { checkSigned } from "./token-checks.ts";
 
 const timeoutMs = 60_000;
 const RULES = {

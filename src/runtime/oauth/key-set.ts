@@ -1,7 +1,7 @@
 import { createLocalJWKSet, errors, type JWK, type JWTVerifyGetKey } from "jose";
-import type { Logger, SignedTokenRules } from "../../core/ports/index.js";
-import { clearTimeout, performance, setTimeout } from "../time/real-time.js";
-import { type Endpoint, IssuerError, readDocument, shownUrl } from "./issuer-requests.js";
+import type { Logger, SignedTokenRules } from "../../core/ports/index.ts";
+import { clearTimeout, performance, setTimeout } from "../time/real-time.ts";
+import { type Endpoint, IssuerError, readDocument, shownUrl } from "./issuer-requests.ts";
 
 /** Time for which a key that the issuer did not have causes no further request, in ms. */
 const MISSING_KEY_MS = 60_000;

@@ -1,5 +1,5 @@
-import { PropertyValues } from "../../core/config/file-config.js";
-import type { NamedValues } from "../../core/config/listener-values.js";
+import { PropertyValues } from "../../core/config/file-config.ts";
+import type { NamedValues } from "../../core/config/listener-values.ts";
 import type {
   IssuerEndpoint,
   Logger,
@@ -10,12 +10,12 @@ import type {
   TokenSource,
   TokenValidator,
   TokenVerdict,
-} from "../../core/ports/index.js";
-import { TlsSettingError } from "../network/tls-setting-error.js";
-import { secureContextOptions } from "../network/tls-settings.js";
-import type { Endpoint } from "./issuer-requests.js";
+} from "../../core/ports/index.ts";
+import { TlsSettingError } from "../network/tls-setting-error.ts";
+import { secureContextOptions } from "../network/tls-settings.ts";
+import type { Endpoint } from "./issuer-requests.ts";
 
-type Tokens = typeof import("./tokens.js");
+type Tokens = typeof import("./tokens.ts");
 
 export interface NodeOAuthOptions {
   load(): Promise<Tokens>;

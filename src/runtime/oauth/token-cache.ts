@@ -1,7 +1,7 @@
 import { decodeJwt, UnsecuredJWT } from "jose";
-import type { IssuerSource, RetrievedToken, TokenRenewal, UnsignedSource } from "../../core/ports/index.js";
-import { clearTimeout, setTimeout, wallMs } from "../time/real-time.js";
-import { createAssertion } from "./assertions.js";
+import type { IssuerSource, RetrievedToken, TokenRenewal, UnsignedSource } from "../../core/ports/index.ts";
+import { clearTimeout, setTimeout, wallMs } from "../time/real-time.ts";
+import { createAssertion } from "./assertions.ts";
 import {
   type Endpoint,
   type IssuedToken,
@@ -9,7 +9,7 @@ import {
   isFileUrl,
   readTokenFile,
   requestToken,
-} from "./issuer-requests.js";
+} from "./issuer-requests.ts";
 
 /** Lifetime to assume if neither the response nor the token states one, in ms. */
 const DEFAULT_LIFETIME_MS = 300_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { UnsecuredJWT } from "jose";
-import { checkUnsigned } from "./token-checks.js";
+import { checkUnsigned } from "./token-checks.ts";
 
 function groupsOf(claims: object, groupsClaim: string | null): unknown {
   const token = new UnsecuredJWT({ sub: "ann", ...claims }).setExpirationTime("1h").encode();

@@ -1,7 +1,7 @@
 import { errors, type JWTPayload, type JWTVerifyOptions, jwtVerify, UnsecuredJWT } from "jose";
-import type { SignedTokenRules, TokenRules, TokenVerdict, UnsignedTokenRules } from "../../core/ports/index.js";
-import { wallMs } from "../time/real-time.js";
-import type { KeySet } from "./key-set.js";
+import type { SignedTokenRules, TokenRules, TokenVerdict, UnsignedTokenRules } from "../../core/ports/index.ts";
+import { wallMs } from "../time/real-time.ts";
+import type { KeySet } from "./key-set.ts";
 
 // Tokens are checked against the machine's clock, even if a test has skipped time, because clients
 // decide by that clock when to renew them.

@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { md5OfStream } from "./checksums.js";
+import { md5OfStream } from "./checksums.ts";
 
 const READ_BYTES = 262144;
 

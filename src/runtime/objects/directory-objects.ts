@@ -2,10 +2,10 @@ import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { access, copyFile, link, mkdir, readdir, readFile, rm, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { replaceFileDurably, syncEntries } from "../disk/durable-files.js";
-import { md5Of } from "./checksums.js";
-import { modesIn, PRIVATE_MODES, verifyFile } from "./directory-files.js";
-import type { ObjectStore } from "./object-store.js";
+import { replaceFileDurably, syncEntries } from "../disk/durable-files.ts";
+import { md5Of } from "./checksums.ts";
+import { modesIn, PRIVATE_MODES, verifyFile } from "./directory-files.ts";
+import type { ObjectStore } from "./object-store.ts";
 
 export interface DirectoryOptions {
   readonly verifiesWrites: boolean;

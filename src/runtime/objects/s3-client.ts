@@ -1,6 +1,6 @@
-import type { S3Settings } from "../../core/config/s3-settings.js";
-import { md5Of, md5OfStream } from "./checksums.js";
-import { ignoreMissing, S3Error } from "./s3-errors.js";
+import type { S3Settings } from "../../core/config/s3-settings.ts";
+import { md5Of, md5OfStream } from "./checksums.ts";
+import { ignoreMissing, S3Error } from "./s3-errors.ts";
 import {
   MAX_STATUS_BYTES,
   protocolError,
@@ -9,8 +9,8 @@ import {
   type S3Request,
   S3Transport,
   withRetries,
-} from "./s3-transport.js";
-import { textOf } from "./s3-xml.js";
+} from "./s3-transport.ts";
+import { textOf } from "./s3-xml.ts";
 
 /** Maximum size of a response that is read into memory as a whole, in bytes. */
 const MAX_BODY_BYTES = 268435456;

@@ -1,10 +1,10 @@
 import type { Agent } from "node:http";
-import { domainOf, type S3Settings, type SourceName } from "../../core/config/s3-settings.js";
-import { proxyFor } from "../http/proxy.js";
-import { loadLibrary } from "../libraries/load-library.js";
-import { clearTimeout, setTimeout } from "../time/real-time.js";
-import type { IssuedKeys } from "./s3-credentials.js";
-import { quoted, S3Error } from "./s3-errors.js";
+import { domainOf, type S3Settings, type SourceName } from "../../core/config/s3-settings.ts";
+import { proxyFor } from "../http/proxy.ts";
+import { loadLibrary } from "../libraries/load-library.ts";
+import { clearTimeout, setTimeout } from "../time/real-time.ts";
+import type { IssuedKeys } from "./s3-credentials.ts";
+import { quoted, S3Error } from "./s3-errors.ts";
 
 /** Time limit of one request to a source, and of all work to get credentials, in ms. */
 const REQUEST_MS = 5000;

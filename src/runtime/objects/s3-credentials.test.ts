@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { CredentialCache } from "./s3-credentials.js";
+import { CredentialCache } from "./s3-credentials.ts";
 
 const MINUTE_MS = 60_000;
 

@@ -1,4 +1,4 @@
-import type { S3Keys } from "../../core/config/s3-settings.js";
+import type { S3Keys } from "../../core/config/s3-settings.ts";
 
 /** Time before their expiry at which credentials are replaced, and the interval for those without one, in ms. */
 const REFRESH_MS = 300_000;

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { S3Settings } from "../../core/config/s3-settings.js";
-import { wallMs } from "../time/real-time.js";
-import { textOf } from "./s3-xml.js";
+import type { S3Settings } from "../../core/config/s3-settings.ts";
+import { wallMs } from "../time/real-time.ts";
+import { textOf } from "./s3-xml.ts";
 
 /** Errors with a status below 500 after which the same request may succeed. */
 const TRANSIENT_CODES = [

@@ -1,7 +1,7 @@
-import type { S3Settings } from "../../core/config/s3-settings.js";
-import type { ObjectStore } from "./object-store.js";
-import { S3Client } from "./s3-client.js";
-import { ignoreMissing } from "./s3-errors.js";
+import type { S3Settings } from "../../core/config/s3-settings.ts";
+import type { ObjectStore } from "./object-store.ts";
+import { S3Client } from "./s3-client.ts";
+import { ignoreMissing } from "./s3-errors.ts";
 
 /** The objects under a prefix of an S3 bucket. The methods throw an `S3Error`. */
 export class S3Objects implements ObjectStore {

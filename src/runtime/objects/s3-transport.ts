@@ -1,12 +1,12 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { AwsV4Signer } from "aws4fetch";
-import type { S3Keys, S3Settings } from "../../core/config/s3-settings.js";
-import { proxyFor, tunnelStatusOf } from "../http/proxy.js";
-import { performance, setTimeout, wallMs } from "../time/real-time.js";
-import { fetchCredentials } from "./s3-credential-sources.js";
-import { CredentialCache } from "./s3-credentials.js";
-import { connectionError, responseError, S3Error } from "./s3-errors.js";
+import type { S3Keys, S3Settings } from "../../core/config/s3-settings.ts";
+import { proxyFor, tunnelStatusOf } from "../http/proxy.ts";
+import { performance, setTimeout, wallMs } from "../time/real-time.ts";
+import { fetchCredentials } from "./s3-credential-sources.ts";
+import { CredentialCache } from "./s3-credentials.ts";
+import { connectionError, responseError, S3Error } from "./s3-errors.ts";
 
 /** Time without any data after which a request fails, in ms. */
 const SILENCE_MS = 30_000;

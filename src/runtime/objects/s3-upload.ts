@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
-import { md5Of } from "./checksums.js";
-import { isEtagOf, readEtag, type S3Client } from "./s3-client.js";
-import { responseError, type S3Error } from "./s3-errors.js";
-import { MAX_STATUS_BYTES, protocolError, readAll } from "./s3-transport.js";
-import { element, textOf } from "./s3-xml.js";
+import { md5Of } from "./checksums.ts";
+import { isEtagOf, readEtag, type S3Client } from "./s3-client.ts";
+import { responseError, type S3Error } from "./s3-errors.ts";
+import { MAX_STATUS_BYTES, protocolError, readAll } from "./s3-transport.ts";
+import { element, textOf } from "./s3-xml.ts";
 
 /** Size of all parts but the last. S3 requires at least 5 MiB. */
 export const PART_BYTES = 8388608;

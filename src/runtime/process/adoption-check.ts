@@ -1,23 +1,23 @@
-import { describeDiskError } from "../../core/base/system-error.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { type Disk, DiskError, type Ports } from "../../core/ports/index.js";
-import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import { describeDiskError } from "../../core/base/system-error.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { type Disk, DiskError, type Ports } from "../../core/ports/index.ts";
+import { ProtocolError } from "../../core/protocol/protocol-error.ts";
 import {
   ALLOW_WEAKER_ACCESS,
   compareProtection,
   compareWithSource,
   type ProtectionChanges,
   WEAKER_ACCESS_REMEDY,
-} from "../../core/security/recorded-protection.js";
-import { parseSourceProtection, sourceProtectionPath } from "../../core/security/source-protection.js";
-import { metadataLogPath, salvageMetadata } from "../../core/server/recovery/metadata-salvage.js";
-import { directoryVerdict } from "../../core/storage/directories/directory-verdict.js";
-import { META_PROPERTIES, readVersionStamp } from "../../core/storage/directories/meta-properties.js";
-import { readPreviousRun } from "../../core/storage/directories/previous-run.js";
-import { parsePartitionDirectoryName } from "../../core/storage/files/file-names.js";
-import { readInventory } from "../../core/storage/inventory/inventory-file.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
+} from "../../core/security/recorded-protection.ts";
+import { parseSourceProtection, sourceProtectionPath } from "../../core/security/source-protection.ts";
+import { metadataLogPath, salvageMetadata } from "../../core/server/recovery/metadata-salvage.ts";
+import { directoryVerdict } from "../../core/storage/directories/directory-verdict.ts";
+import { META_PROPERTIES, readVersionStamp } from "../../core/storage/directories/meta-properties.ts";
+import { readPreviousRun } from "../../core/storage/directories/previous-run.ts";
+import { parsePartitionDirectoryName } from "../../core/storage/files/file-names.ts";
+import { readInventory } from "../../core/storage/inventory/inventory-file.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
 
 /** Returns whether Apache Kafka was the last to serve one of a node's directories. */
 export function isAdoption(disk: Disk, config: NodeConfig): boolean {

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { AuditFile } from "./audit-file.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { AuditFile } from "./audit-file.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-audit-"));
 after(() => rmSync(folder, { recursive: true, maxRetries: 5 }));

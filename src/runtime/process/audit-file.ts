@@ -1,8 +1,8 @@
 import { appendFile, appendFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { escapeControls } from "../../core/base/control-characters.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import type { AuditSink } from "../../core/ports/index.js";
+import { escapeControls } from "../../core/base/control-characters.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import type { AuditSink } from "../../core/ports/index.ts";
 
 const SETTING = "holdfast.audit.log";
 /** Total length of the lines that may wait for the disk, in characters. */

@@ -1,8 +1,8 @@
-import { describeWork, fatalWorkOf } from "../../core/base/containment.js";
-import type { LogFields } from "../../core/ports/index.js";
-import { RUNBOOK } from "../../core/server/health/failed-jobs.js";
-import type { HoldfastNode } from "../../core/server/node.js";
-import { mapStackTrace } from "./source-positions.js";
+import { describeWork, fatalWorkOf } from "../../core/base/containment.ts";
+import type { LogFields } from "../../core/ports/index.ts";
+import { RUNBOOK } from "../../core/server/health/failed-jobs.ts";
+import type { HoldfastNode } from "../../core/server/node.ts";
+import { mapStackTrace } from "./source-positions.ts";
 
 /** Returns whether nodes contain the errors of their jobs. Holdfast's own tests turn that off, so that they notice each. */
 export function containsBugs(): boolean {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { CachedScript } from "./code-cache.js";
+import { CachedScript } from "./code-cache.ts";
 
 let directory: string;
 before(() => {

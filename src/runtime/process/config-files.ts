@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
-import { type ConfigFiles, MISSING_FILE } from "../../core/config/config-files.js";
-import { decodeProperties } from "../../core/config/file-text.js";
+import { type ConfigFiles, MISSING_FILE } from "../../core/config/config-files.ts";
+import { decodeProperties } from "../../core/config/file-text.ts";
 
 /** The files and the environment of this process. */
 export const PROCESS_FILES: ConfigFiles = {

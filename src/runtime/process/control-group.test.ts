@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { controlGroupLimit } from "./control-group.js";
+import { controlGroupLimit } from "./control-group.ts";
 
 function limitOf(membership: string, files: Record<string, string>): number | null {
   return controlGroupLimit((path) =>

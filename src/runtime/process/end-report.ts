@@ -1,5 +1,5 @@
 import { writeSync } from "node:fs";
-import { explainSystemError } from "../../core/base/system-error.js";
+import { explainSystemError } from "../../core/base/system-error.ts";
 
 /**
  * Environment variable that holds the descriptor on which a supervisor reads an `EndReport`. The

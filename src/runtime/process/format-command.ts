@@ -1,14 +1,14 @@
-import { MAX_TEXT_BYTES, textSize } from "../../core/protocol/text.js";
-import { formatNode } from "../../core/server/format.js";
-import { StorageError } from "../../core/storage/storage-error.js";
-import { RELEASE } from "../release.js";
-import { chosenFeatures, type FeatureChoice } from "./format-features.js";
-import { type InitialControllers, resolveInitialVoters } from "./initial-voters.js";
-import { createNodePorts } from "./ports.js";
-import { type ConfigOptions, loadConfig } from "./properties-file.js";
-import { reportFailures } from "./report-failures.js";
-import { parseScramArguments, scramRecordOf } from "./scram-arguments.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
+import { MAX_TEXT_BYTES, textSize } from "../../core/protocol/text.ts";
+import { formatNode } from "../../core/server/format.ts";
+import { StorageError } from "../../core/storage/storage-error.ts";
+import { RELEASE } from "../release.ts";
+import { chosenFeatures, type FeatureChoice } from "./format-features.ts";
+import { type InitialControllers, resolveInitialVoters } from "./initial-voters.ts";
+import { createNodePorts } from "./ports.ts";
+import { type ConfigOptions, loadConfig } from "./properties-file.ts";
+import { reportFailures } from "./report-failures.ts";
+import { parseScramArguments, scramRecordOf } from "./scram-arguments.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
 
 export interface FormatOptions extends ConfigOptions, InitialControllers, FeatureChoice {
   readonly clusterId: string;

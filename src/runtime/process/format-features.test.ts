@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { metadataVersionName, parseMetadataVersion } from "../../core/metadata/release-versions.js";
-import { chosenFeatures, type FeatureChoice } from "./format-features.js";
-import { StartFailure } from "./start-failure.js";
+import { metadataVersionName, parseMetadataVersion } from "../../core/metadata/release-versions.ts";
+import { chosenFeatures, type FeatureChoice } from "./format-features.ts";
+import { StartFailure } from "./start-failure.ts";
 
 function levels(choice: FeatureChoice, isDynamic = false): [number, ...[string, number][]] {
   const { metadataVersion, features } = chosenFeatures(choice, isDynamic);

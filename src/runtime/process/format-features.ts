@@ -4,9 +4,9 @@ import {
   METADATA_VERSION,
   REQUIRED_METADATA_VERSIONS,
   SUPPORTED_FEATURES,
-} from "../../core/metadata/feature-levels.js";
-import { parseMetadataVersion } from "../../core/metadata/release-versions.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
+} from "../../core/metadata/feature-levels.ts";
+import { parseMetadataVersion } from "../../core/metadata/release-versions.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
 
 /**
  * Initial feature levels of a cluster, specified with the same options as in Apache Kafka's storage

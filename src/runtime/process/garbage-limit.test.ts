@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GarbageLimit } from "./garbage-limit.js";
+import { GarbageLimit } from "./garbage-limit.ts";
 
 const MIB = 2 ** 20;
 

@@ -1,6 +1,6 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { setTimeout } from "../time/real-time.js";
+import { setTimeout } from "../time/real-time.ts";
 
 const MIB = 2 ** 20;
 /**

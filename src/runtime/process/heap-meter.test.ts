@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { heapMeter } from "./heap-meter.js";
+import { heapMeter } from "./heap-meter.ts";
 
 test("compiled code counts towards V8's limit, but does not fill the heap's share", () => {
   const [ofShare, ofV8] = [heapMeter(1).measure(), heapMeter(Number.POSITIVE_INFINITY).measure()];
@@ -12,7 +12,7 @@ test("compiled code counts towards V8's limit, but does not fill the heap's shar
 test("only a full collection is reported, because a minor one leaves old garbage", () => {
   const program = `
     import { setTimeout } from "node:timers/promises";
-    import { heapMeter } from ${JSON.stringify(new URL("./heap-meter.js", import.meta.url))};
+    import { heapMeter } from ${JSON.stringify(new URL("./heap-meter.ts", import.meta.url))};
     let reports = 0;
     heapMeter(1).onCollected(() => reports++);
     for (let left = 5; left > 0; left--) await setTimeout(0, gc({ type: "minor" }));

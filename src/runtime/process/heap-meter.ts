@@ -1,4 +1,4 @@
-import type { HeapMeter } from "../../core/server/state/heap-gauge.js";
+import type { HeapMeter } from "../../core/server/state/heap-gauge.ts";
 
 const MB = 2 ** 20;
 /** Unless a flag sets the limit, the young generation has at most this share of it, and at most this size. */

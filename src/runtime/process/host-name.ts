@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { PROCESS_FILES } from "./config-files.js";
+import { PROCESS_FILES } from "./config-files.ts";
 
 /** Returns this machine's name, with its domain if /etc/hosts has one, as in a pod. A name server could delay the start. */
 export function canonicalHostName(): string {

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { nodeConfigOf } from "../../core/config/node-config-from.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { nodeConfigOf } from "../../core/config/node-config-from.ts";
 import {
   checkFormatOnServe,
   type InitialControllers,
   outgrownFounderAdvice,
   resolveInitialVoters,
-} from "./initial-voters.js";
-import { StartFailure } from "./start-failure.js";
+} from "./initial-voters.ts";
+import { StartFailure } from "./start-failure.ts";
 
 const DYNAMIC = { "controller.quorum.bootstrap.servers": "a:9093,b:9093" };
 const STATIC = { "controller.quorum.voters": "1@a:9093" };

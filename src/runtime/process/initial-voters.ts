@@ -1,12 +1,12 @@
-import { hostPortText } from "../../core/base/network-address.js";
-import { isUuid } from "../../core/base/uuid.js";
-import { parseHostPort } from "../../core/config/listeners.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { localEndpoints } from "../../core/raft/raft-options.js";
-import type { Voter } from "../../core/raft/voters/voter-set.js";
-import type { InitialVoter } from "../../core/server/bootstrap-file.js";
-import type { InitialVoters } from "../../core/server/format.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { isUuid } from "../../core/base/uuid.ts";
+import { parseHostPort } from "../../core/config/listeners.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { localEndpoints } from "../../core/raft/raft-options.ts";
+import type { Voter } from "../../core/raft/voters/voter-set.ts";
+import type { InitialVoter } from "../../core/server/bootstrap-file.ts";
+import type { InitialVoters } from "../../core/server/format.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
 
 /**
  * Initial voters of a dynamic quorum, specified with the same options as in Apache Kafka's storage

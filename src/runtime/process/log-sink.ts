@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
-import { block } from "../time/block.js";
-import { clearTimeout, setTimeout } from "../time/real-time.js";
+import { block } from "../time/block.ts";
+import { clearTimeout, setTimeout } from "../time/real-time.ts";
 
 /**
  * Maximum total length of the buffered lines, in characters. Further lines are dropped, and the

@@ -4,8 +4,8 @@ import { closeSync, constants, mkdtempSync, openSync, readFileSync, rmSync, writ
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { LogSink } from "./log-sink.js";
-import { type LogFormat, type LogLevel, NodeLogger } from "./logger.js";
+import { LogSink } from "./log-sink.ts";
+import { type LogFormat, type LogLevel, NodeLogger } from "./logger.ts";
 
 const root = mkdtempSync(join(tmpdir(), "holdfast-log-"));
 after(() => rmSync(root, { recursive: true, force: true }));

@@ -1,7 +1,7 @@
-import { escapeControls } from "../../core/base/control-characters.js";
-import type { LogFields, Logger } from "../../core/ports/index.js";
-import { wallMs } from "../time/real-time.js";
-import type { LogSink } from "./log-sink.js";
+import { escapeControls } from "../../core/base/control-characters.ts";
+import type { LogFields, Logger } from "../../core/ports/index.ts";
+import { wallMs } from "../time/real-time.ts";
+import type { LogSink } from "./log-sink.ts";
 
 export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];

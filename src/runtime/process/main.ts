@@ -1,15 +1,15 @@
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { createRequire, Module } from "node:module";
 import { fileURLToPath } from "node:url";
-import { CachedScript } from "./code-cache.js";
-import type { ServeOptions } from "./node-process.js";
-import { reportFailures } from "./report-failures.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
+import { CachedScript } from "./code-cache.ts";
+import type { ServeOptions } from "./node-process.ts";
+import { reportFailures } from "./report-failures.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
 
 // Entry point of a broker process. This file imports almost nothing, because it is compiled on
 // every start, whereas the main program runs from cached code.
 
-type Program = typeof import("./serve-node.js");
+type Program = typeof import("./serve-node.ts");
 
 /** The bundled program, located next to the bundled version of this module. */
 const BUNDLE = new URL("serve-node.cjs", import.meta.url);
@@ -27,7 +27,7 @@ export async function serve(options: ServeOptions): Promise<void> {
 /** Runs the program's CommonJS bundle, from cached code if there is any. Without a bundle, imports the modules. */
 async function load(): Promise<{ program: Program; saveCode: () => void }> {
   const path = fileURLToPath(BUNDLE);
-  if (!existsSync(path)) return { program: await import("./serve-node.js"), saveCode: () => undefined };
+  if (!existsSync(path)) return { program: await import("./serve-node.ts"), saveCode: () => undefined };
   const head = Buffer.from('(function (exports, require, module, __filename) { "use strict";\n');
   const script = new CachedScript(path, Buffer.concat([head, readFileSync(path), Buffer.from("\n})")]));
   const module = new Module(path);

@@ -1,51 +1,51 @@
 import { isatty } from "node:tty";
-import { EventFeed } from "../../core/base/events.js";
-import { hostPortText } from "../../core/base/network-address.js";
-import { budgetWarning, heapPartScale } from "../../core/config/memory/budget.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { describeIgnoredConfigs } from "../../core/config/unsupported.js";
-import type { Logger } from "../../core/ports/index.js";
-import type { TieredStorage } from "../../core/ports/remote-store.js";
-import type { LogLevelName } from "../../core/server/log-levels.js";
-import { HoldfastNode } from "../../core/server/node.js";
-import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
-import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.js";
-import { StorageError } from "../../core/storage/storage-error.js";
-import { processDescriptors } from "../disk/descriptors.js";
-import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.js";
-import { type FaultPermit, NodeFaults, takeFaultPermit } from "../faults/node-faults.js";
-import { VolatileDisk } from "../faults/volatile-disk.js";
-import type { HttpServer } from "../http/http-server.js";
-import { LazyRegistry, type RegistryOptions } from "../http/lazy-registry.js";
-import { resolveHost } from "../network/host-names.js";
-import { LinkedStores } from "../network/linked-stores.js";
-import { type NetworkSettings, networkSettings } from "../network/network.js";
-import { TlsContexts } from "../network/tls-contexts.js";
-import { TlsSettingError } from "../network/tls-setting-error.js";
-import { NodeOAuth, type NodeOAuthOptions } from "../oauth/node-oauth.js";
-import { RELEASE } from "../release.js";
-import { LongTurnLog } from "../time/long-turn-log.js";
-import { performance } from "../time/real-time.js";
-import { SkippingClock } from "../time/skipping-clock.js";
+import { EventFeed } from "../../core/base/events.ts";
+import { hostPortText } from "../../core/base/network-address.ts";
+import { budgetWarning, heapPartScale } from "../../core/config/memory/budget.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { describeIgnoredConfigs } from "../../core/config/unsupported.ts";
+import type { Logger } from "../../core/ports/index.ts";
+import type { TieredStorage } from "../../core/ports/remote-store.ts";
+import type { LogLevelName } from "../../core/server/log-levels.ts";
+import { HoldfastNode } from "../../core/server/node.ts";
+import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.ts";
+import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.ts";
+import { StorageError } from "../../core/storage/storage-error.ts";
+import { processDescriptors } from "../disk/descriptors.ts";
+import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.ts";
+import { type FaultPermit, NodeFaults, takeFaultPermit } from "../faults/node-faults.ts";
+import { VolatileDisk } from "../faults/volatile-disk.ts";
+import type { HttpServer } from "../http/http-server.ts";
+import { LazyRegistry, type RegistryOptions } from "../http/lazy-registry.ts";
+import { resolveHost } from "../network/host-names.ts";
+import { LinkedStores } from "../network/linked-stores.ts";
+import { type NetworkSettings, networkSettings } from "../network/network.ts";
+import { TlsContexts } from "../network/tls-contexts.ts";
+import { TlsSettingError } from "../network/tls-setting-error.ts";
+import { NodeOAuth, type NodeOAuthOptions } from "../oauth/node-oauth.ts";
+import { RELEASE } from "../release.ts";
+import { LongTurnLog } from "../time/long-turn-log.ts";
+import { performance } from "../time/real-time.ts";
+import { SkippingClock } from "../time/skipping-clock.ts";
 import {
   forgetSourceProtection,
   isAdoption,
   requireRecordedProtection,
   requireSourceProtection,
-} from "./adoption-check.js";
-import { AuditFile } from "./audit-file.js";
-import { containsBugs, crashReport } from "./bugs.js";
-import { machineProblem, reportEnd } from "./end-report.js";
-import { checkClusterId, formatDirectories } from "./format-command.js";
-import { heapMeter } from "./heap-meter.js";
-import { checkFormatOnServe, type InitialControllers, outgrownFounderAdvice } from "./initial-voters.js";
-import { LOG_LEVELS } from "./logger.js";
-import { createNodePorts, type NodePorts } from "./ports.js";
-import { processLimits, processUsage } from "./process-usage.js";
-import { type ConfigOptions, type LoadedConfig, loadConfig } from "./properties-file.js";
-import { mapStackTrace } from "./source-positions.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
-import { followSupervisor } from "./supervisor-messages.js";
+} from "./adoption-check.ts";
+import { AuditFile } from "./audit-file.ts";
+import { containsBugs, crashReport } from "./bugs.ts";
+import { machineProblem, reportEnd } from "./end-report.ts";
+import { checkClusterId, formatDirectories } from "./format-command.ts";
+import { heapMeter } from "./heap-meter.ts";
+import { checkFormatOnServe, type InitialControllers, outgrownFounderAdvice } from "./initial-voters.ts";
+import { LOG_LEVELS } from "./logger.ts";
+import { createNodePorts, type NodePorts } from "./ports.ts";
+import { processLimits, processUsage } from "./process-usage.ts";
+import { type ConfigOptions, type LoadedConfig, loadConfig } from "./properties-file.ts";
+import { mapStackTrace } from "./source-positions.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
+import { followSupervisor } from "./supervisor-messages.ts";
 
 export interface ServeOptions extends ConfigOptions, InitialControllers {
   /** Cluster id with which to format empty directories. */
@@ -59,9 +59,9 @@ export interface ServeOptions extends ConfigOptions, InitialControllers {
 }
 
 // Most nodes never use these parts of the program.
-const loadRegistry: RegistryOptions["load"] = () => import("../../registry/server.js");
-const loadOAuth: NodeOAuthOptions["load"] = () => import("../oauth/tokens.js");
-const loadTiers = (): Promise<TieredStorage> => import("../tiers/open.js");
+const loadRegistry: RegistryOptions["load"] = () => import("../../registry/server.ts");
+const loadOAuth: NodeOAuthOptions["load"] = () => import("../oauth/tokens.ts");
+const loadTiers = (): Promise<TieredStorage> => import("../tiers/open.ts");
 
 /** Timeout for a controlled shutdown, in ms. */
 const STOP_LIMIT_MS = 10_000;
@@ -226,7 +226,7 @@ export class NodeProcess {
   }
 
   private serveHttp(host: string, port: number): void {
-    import("../http/http-server.js").then(
+    import("../http/http-server.ts").then(
       ({ HttpServer }) => {
         if (this.isStopping) return;
         const eventScale = heapPartScale("events", this.node.config.memory);

@@ -1,17 +1,17 @@
-import type { Ports } from "../../core/ports/index.js";
-import { NodeCompression } from "../codecs/compression.js";
-import { loadDigest } from "../codecs/digest.js";
-import { NodeWorker } from "../codecs/node-worker.js";
-import { RE2 } from "../codecs/re2.js";
-import { NodeDisk } from "../disk/disk.js";
-import { type NetworkSettings, NodeNetwork } from "../network/network.js";
-import { NodeClock } from "../time/clock.js";
-import { NodeLoop } from "../time/loop.js";
-import { NodeTimers } from "../time/timers.js";
-import { LogSink } from "./log-sink.js";
-import { type LogFormat, type LogLevel, NodeLogger } from "./logger.js";
-import { NodeRandom } from "./random.js";
-import { NodeSecrets } from "./secrets.js";
+import type { Ports } from "../../core/ports/index.ts";
+import { NodeCompression } from "../codecs/compression.ts";
+import { loadDigest } from "../codecs/digest.ts";
+import { NodeWorker } from "../codecs/node-worker.ts";
+import { RE2 } from "../codecs/re2.ts";
+import { NodeDisk } from "../disk/disk.ts";
+import { type NetworkSettings, NodeNetwork } from "../network/network.ts";
+import { NodeClock } from "../time/clock.ts";
+import { NodeLoop } from "../time/loop.ts";
+import { NodeTimers } from "../time/timers.ts";
+import { LogSink } from "./log-sink.ts";
+import { type LogFormat, type LogLevel, NodeLogger } from "./logger.ts";
+import { NodeRandom } from "./random.ts";
+import { NodeSecrets } from "./secrets.ts";
 
 export interface NodePorts extends Ports {
   readonly timers: NodeTimers;

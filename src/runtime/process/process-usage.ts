@@ -1,8 +1,8 @@
-import type { ProcessLimits } from "../../core/config/memory/budget.js";
-import type { ProcessUsage } from "../../core/server/health/resource-findings.js";
-import { processDescriptors } from "../disk/descriptors.js";
-import { controlGroupLimit } from "./control-group.js";
-import { configuredHeapBytes } from "./heap-meter.js";
+import type { ProcessLimits } from "../../core/config/memory/budget.ts";
+import type { ProcessUsage } from "../../core/server/health/resource-findings.ts";
+import { processDescriptors } from "../disk/descriptors.ts";
+import { controlGroupLimit } from "./control-group.ts";
+import { configuredHeapBytes } from "./heap-meter.ts";
 
 export function processLimits(): ProcessLimits {
   const machine = process.getBuiltinModule("node:os").totalmem() || Number.POSITIVE_INFINITY;

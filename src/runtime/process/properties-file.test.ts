@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { loadConfig } from "./properties-file.js";
+import { loadConfig } from "./properties-file.ts";
 
 test("the value of --set may contain equals signs", () => {
   const { config } = loadConfig({

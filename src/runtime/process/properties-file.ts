@@ -3,15 +3,15 @@ import {
   type EnvironmentProperty,
   environmentProperties,
   listenersFromAdvertised,
-} from "../../core/config/environment.js";
-import { decodeProperties } from "../../core/config/file-text.js";
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { type ConfigSources, type NodeConfigResult, nodeConfigFrom } from "../../core/config/node-config-from.js";
-import { type Property, parseProperties } from "../../core/config/properties.js";
-import { PROCESS_FILES } from "./config-files.js";
-import { canonicalHostName } from "./host-name.js";
-import { processLimits } from "./process-usage.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
+} from "../../core/config/environment.ts";
+import { decodeProperties } from "../../core/config/file-text.ts";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { type ConfigSources, type NodeConfigResult, nodeConfigFrom } from "../../core/config/node-config-from.ts";
+import { type Property, parseProperties } from "../../core/config/properties.ts";
+import { PROCESS_FILES } from "./config-files.ts";
+import { canonicalHostName } from "./host-name.ts";
+import { processLimits } from "./process-usage.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
 
 /** Sources of a node's configuration. */
 export interface ConfigOptions {

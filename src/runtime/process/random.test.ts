@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NodeRandom } from "./random.js";
+import { NodeRandom } from "./random.ts";
 
 test("random numbers are below their bound and cover the whole range", () => {
   const random = new NodeRandom();

@@ -1,6 +1,6 @@
 import { randomFillSync } from "node:crypto";
-import { assert } from "../../core/base/assert.js";
-import type { Random } from "../../core/ports/index.js";
+import { assert } from "../../core/base/assert.ts";
+import type { Random } from "../../core/ports/index.ts";
 
 const POOL_BYTES = 4096;
 /** 2^48, the largest supported bound. */

@@ -1,5 +1,5 @@
-import { reportEnd } from "./end-report.js";
-import { StartFailure } from "./start-failure.js";
+import { reportEnd } from "./end-report.ts";
+import { StartFailure } from "./start-failure.ts";
 
 /**
  * Calls `run`. If it throws a StartFailure, prints the failure to standard error, notifies the

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { pbkdf2Sync } from "node:crypto";
 import { test } from "node:test";
-import { deriveScramKeys } from "../../core/protocol/sasl/scram-mechanisms.js";
-import { parseScramArguments } from "./scram-arguments.js";
-import { NodeSecrets } from "./secrets.js";
-import { StartFailure } from "./start-failure.js";
+import { deriveScramKeys } from "../../core/protocol/sasl/scram-mechanisms.ts";
+import { parseScramArguments } from "./scram-arguments.ts";
+import { NodeSecrets } from "./secrets.ts";
+import { StartFailure } from "./start-failure.ts";
 
 test("--add-scram derives the keys from the password", () => {
   const [record] = parseScramArguments(['SCRAM-SHA-512=[name=alice,password="a b=c",iterations=8192]']);

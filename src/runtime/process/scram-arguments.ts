@@ -1,15 +1,15 @@
 import { pbkdf2Sync, randomBytes } from "node:crypto";
-import type { ScramUser } from "../../core/config/security/image-variables.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
+import type { ScramUser } from "../../core/config/security/image-variables.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
 import {
   deriveScramKeys,
   MAX_ITERATIONS,
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from "../../core/protocol/sasl/scram-mechanisms.js";
-import { NodeSecrets } from "./secrets.js";
-import { ExitCode, StartFailure } from "./start-failure.js";
+} from "../../core/protocol/sasl/scram-mechanisms.ts";
+import { NodeSecrets } from "./secrets.ts";
+import { ExitCode, StartFailure } from "./start-failure.ts";
 
 const ARGUMENT_FORMAT = "MECHANISM=[name=USER,password=PASSWORD]";
 const ARGUMENT = /^\s*([^=\s]+)\s*=\s*\[(.*)\]\s*$/s;

@@ -1,5 +1,5 @@
 import { createHash, createHmac, pbkdf2 } from "node:crypto";
-import type { HashName, KeyDerivation, Secrets } from "../../core/ports/index.js";
+import type { HashName, KeyDerivation, Secrets } from "../../core/ports/index.ts";
 
 const KEY_BYTES: Readonly<Record<HashName, number>> = { sha256: 32, sha512: 64 };
 

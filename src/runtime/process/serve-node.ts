@@ -1,8 +1,8 @@
-import type { MemoryBudget } from "../../core/config/memory/budget.js";
-import { setTimeout } from "../time/real-time.js";
-import { limitGarbage } from "./garbage-limit.js";
-import { NodeProcess, type ServeOptions } from "./node-process.js";
-import { reportFailures } from "./report-failures.js";
+import type { MemoryBudget } from "../../core/config/memory/budget.ts";
+import { setTimeout } from "../time/real-time.ts";
+import { limitGarbage } from "./garbage-limit.ts";
+import { NodeProcess, type ServeOptions } from "./node-process.ts";
+import { reportFailures } from "./report-failures.ts";
 
 /**
  * Delay, in ms, between the node becoming ready and any work that would slow down the startup of

@@ -1,5 +1,5 @@
-import type { RemoteObjects, StoreCompletion } from "../../core/ports/remote-store.js";
-import type { ObjectStore } from "../objects/object-store.js";
+import type { RemoteObjects, StoreCompletion } from "../../core/ports/remote-store.ts";
+import type { ObjectStore } from "../objects/object-store.ts";
 
 /** An object whose contents are not valid. */
 export class ObjectDamage extends Error {}

@@ -4,8 +4,8 @@ import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import type { RemoteUpload, StoreCompletion } from "../../core/ports/remote-store.js";
-import { DirectoryStore } from "./directory-store.js";
+import type { RemoteUpload, StoreCompletion } from "../../core/ports/remote-store.ts";
+import { DirectoryStore } from "./directory-store.ts";
 
 const SEGMENT = { topic: "t", topicId: "a".repeat(22), partition: 0, id: "b".repeat(22), startOffset: 0 };
 const BYTES = Buffer.from("records");

@@ -12,14 +12,14 @@ import {
   type RemoteStore,
   type RemoteUpload,
   type StoreCompletion,
-} from "../../core/ports/remote-store.js";
-import { offsetName } from "../../core/storage/files/file-names.js";
-import { SYNCS_DIRECTORIES } from "../disk/directory-sync.js";
-import { md5Of } from "../objects/checksums.js";
-import { modesIn, verifyFile } from "../objects/directory-files.js";
-import { DirectoryObjects, unless } from "../objects/directory-objects.js";
-import { complete, remoteObjects } from "./completion.js";
-import { MountGuard } from "./mount-guard.js";
+} from "../../core/ports/remote-store.ts";
+import { offsetName } from "../../core/storage/files/file-names.ts";
+import { SYNCS_DIRECTORIES } from "../disk/directory-sync.ts";
+import { md5Of } from "../objects/checksums.ts";
+import { modesIn, verifyFile } from "../objects/directory-files.ts";
+import { DirectoryObjects, unless } from "../objects/directory-objects.ts";
+import { complete, remoteObjects } from "./completion.ts";
+import { MountGuard } from "./mount-guard.ts";
 
 const RECORDS_SUFFIX = ".log";
 const SUFFIXES: Readonly<Record<RemoteIndex, string>> = {

@@ -1,7 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { OWNERS, REPLACEMENT } from "../../core/tiers/saved/format.js";
-import { unless } from "../objects/directory-objects.js";
+import { OWNERS, REPLACEMENT } from "../../core/tiers/saved/format.ts";
+import { unless } from "../objects/directory-objects.ts";
 
 /**
  * Notices when a store's directory is unmounted. Its path then leads to the bare mount point, which would take

@@ -1,6 +1,6 @@
-import type { TierHost } from "../../core/tiers/tier-context.js";
-import { Tiers } from "../../core/tiers/tiers.js";
-import { storeOf } from "./store.js";
+import type { TierHost } from "../../core/tiers/tier-context.ts";
+import { Tiers } from "../../core/tiers/tiers.ts";
+import { storeOf } from "./store.ts";
 
 // The entry point of tiered storage, which only the brokers that enable it load.
 

@@ -1,4 +1,4 @@
-import type { S3Settings } from "../../core/config/s3-settings.js";
+import type { S3Settings } from "../../core/config/s3-settings.ts";
 import type {
   RemoteIndex,
   RemoteIndexes,
@@ -9,14 +9,14 @@ import type {
   RemoteStore,
   RemoteUpload,
   StoreCompletion,
-} from "../../core/ports/remote-store.js";
-import { offsetName } from "../../core/storage/files/file-names.js";
-import type { S3Client } from "../objects/s3-client.js";
-import { ignoreMissing, S3Error } from "../objects/s3-errors.js";
-import { S3Objects } from "../objects/s3-objects.js";
-import { S3Upload } from "../objects/s3-upload.js";
-import { complete, ObjectDamage, remoteObjects } from "./completion.js";
-import { decodeManifest, encodeManifest, type IndexRanges, JOINED_INDEXES } from "./segment-manifest.js";
+} from "../../core/ports/remote-store.ts";
+import { offsetName } from "../../core/storage/files/file-names.ts";
+import type { S3Client } from "../objects/s3-client.ts";
+import { ignoreMissing, S3Error } from "../objects/s3-errors.ts";
+import { S3Objects } from "../objects/s3-objects.ts";
+import { S3Upload } from "../objects/s3-upload.ts";
+import { complete, ObjectDamage, remoteObjects } from "./completion.ts";
+import { decodeManifest, encodeManifest, type IndexRanges, JOINED_INDEXES } from "./segment-manifest.ts";
 
 const SUFFIXES = { manifest: ".rsm-manifest", records: ".log", indexes: ".indexes", windows: ".producers" } as const;
 const MAX_CACHED_MANIFESTS = 1000;

@@ -1,5 +1,5 @@
-import type { RemoteIndex, RemoteIndexes, RemoteSegmentInfo } from "../../core/ports/remote-store.js";
-import { ObjectDamage } from "./completion.js";
+import type { RemoteIndex, RemoteIndexes, RemoteSegmentInfo } from "../../core/ports/remote-store.ts";
+import { ObjectDamage } from "./completion.ts";
 
 // The `.rsm-manifest` object of Aiven's plugin for Apache Kafka, which rejects unknown fields.
 

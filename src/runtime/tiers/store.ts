@@ -1,8 +1,8 @@
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { s3Settings, storeProperty } from "../../core/config/tiered-storage.js";
-import type { RemoteStore } from "../../core/ports/remote-store.js";
-import { DirectoryStore } from "./directory-store.js";
-import { S3Store } from "./s3-store.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { s3Settings, storeProperty } from "../../core/config/tiered-storage.ts";
+import type { RemoteStore } from "../../core/ports/remote-store.ts";
+import { DirectoryStore } from "./directory-store.ts";
+import { S3Store } from "./s3-store.ts";
 
 /** Returns the store that a broker's configs name. */
 export function storeOf(config: NodeConfig): RemoteStore {

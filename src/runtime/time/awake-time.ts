@@ -3,7 +3,7 @@
  * is suspended, or it waits for a core. Brokers in this process cannot work during that time either,
  * so it must not count against the timeouts of calls to them.
  */
-import { clearInterval, clearTimeout, performance, setInterval, setTimeout } from "./real-time.js";
+import { clearInterval, clearTimeout, performance, setInterval, setTimeout } from "./real-time.ts";
 
 const PROBE_MS = 100;
 /** Most time that counts between two readings of the clock, in ms. The rest is a stall. */

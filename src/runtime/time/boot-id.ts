@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { hostname, uptime } from "node:os";
-import { wallMs } from "./real-time.js";
+import { wallMs } from "./real-time.ts";
 
 /**
  * Precision of the computed boot time, in seconds. The computed value varies slightly, because the

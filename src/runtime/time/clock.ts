@@ -1,5 +1,5 @@
-import type { Clock } from "../../core/ports/index.js";
-import { performance, wallMs } from "./real-time.js";
+import type { Clock } from "../../core/ports/index.ts";
+import { performance, wallMs } from "./real-time.ts";
 
 export class NodeClock implements Clock {
   monotonicMs(): number {

@@ -1,5 +1,5 @@
-import type { Logger } from "../../core/ports/index.js";
-import type { LongTurn, LongTurnObserver, TurnCause } from "./turn-watch.js";
+import type { Logger } from "../../core/ports/index.ts";
+import type { LongTurn, LongTurnObserver, TurnCause } from "./turn-watch.ts";
 
 const MESSAGES: Readonly<Record<TurnCause, string>> = {
   work: "A long event loop turn delayed other requests.",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NodeLoop } from "./loop.js";
+import { NodeLoop } from "./loop.ts";
 
 function turnEnd(loop: NodeLoop): Promise<void> {
   return new Promise((resolve) => loop.atTurnEnd({ onTurnEnd: resolve }));

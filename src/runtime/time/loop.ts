@@ -1,7 +1,7 @@
-import { LONG_STALL_MS, type Loop, type MonotonicClock, type TurnTask } from "../../core/ports/index.js";
-import { clearTimeout, setImmediate, setTimeout } from "./real-time.js";
-import { ThreadUsage } from "./thread-usage.js";
-import { type LongTurnObserver, type LoopUsage, TurnWatch } from "./turn-watch.js";
+import { LONG_STALL_MS, type Loop, type MonotonicClock, type TurnTask } from "../../core/ports/index.ts";
+import { clearTimeout, setImmediate, setTimeout } from "./real-time.ts";
+import { ThreadUsage } from "./thread-usage.ts";
+import { type LongTurnObserver, type LoopUsage, TurnWatch } from "./turn-watch.ts";
 
 /**
  * Maximum number of task rounds at the end of an event loop turn. Tasks in one round may add tasks

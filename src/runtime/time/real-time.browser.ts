@@ -1,4 +1,4 @@
-import type * as InNode from "./real-time.js";
+import type * as InNode from "./real-time.ts";
 
 // Replaces real-time.ts in a browser tab, which has no `process`. The build fails if the tab's code imports more.
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ServedClock } from "./served-time.js";
+import { ServedClock } from "./served-time.ts";
 
 test("neither stalls nor short waits for a core use up a limit, and a wait that is both counts once", () => {
   let [awakeMs, unstarvedMs] = [500, 7000];

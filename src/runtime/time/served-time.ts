@@ -1,7 +1,7 @@
 // A clock for the limits on what a test's cluster does. A busy machine slows that work, so its delays do not count.
-import { awakeMs } from "./awake-time.js";
-import { performance } from "./real-time.js";
-import { starvedMs } from "./thread-usage.js";
+import { awakeMs } from "./awake-time.ts";
+import { performance } from "./real-time.ts";
+import { starvedMs } from "./thread-usage.ts";
 
 /** Resolution of the clock, in ms. Each step reads a file. */
 const STEP_MS = 5;

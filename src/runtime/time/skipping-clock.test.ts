@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SkippingClock } from "./skipping-clock.js";
+import { SkippingClock } from "./skipping-clock.ts";
 
 const DAY_MS = 86_400_000;
 

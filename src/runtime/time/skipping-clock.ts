@@ -1,5 +1,5 @@
-import { SkippedTime, type TimeSkip } from "../../core/base/skipped-time.js";
-import { NodeClock } from "./clock.js";
+import { SkippedTime, type TimeSkip } from "../../core/base/skipped-time.ts";
+import { NodeClock } from "./clock.ts";
 
 export type { TimeSkip };
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
-import { performance } from "./real-time.js";
-import type { LoopUsage } from "./turn-watch.js";
+import { performance } from "./real-time.ts";
+import type { LoopUsage } from "./turn-watch.ts";
 
 /**
  * Linux file that reports this thread's run time and then the time spent waiting for a core, both

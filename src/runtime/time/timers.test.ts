@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NodeClock } from "./clock.js";
-import { NodeTimers } from "./timers.js";
+import { NodeClock } from "./clock.ts";
+import { NodeTimers } from "./timers.ts";
 
 test("tasks run in deadline order, with ties in scheduling order", async () => {
   const timers = new NodeTimers({ monotonicMs: () => now });

@@ -1,6 +1,6 @@
-import type { MonotonicClock, Timer, Timers, TimerTask } from "../../core/ports/index.js";
-import type { NodeLoop } from "./loop.js";
-import { clearTimeout, setImmediate, setTimeout } from "./real-time.js";
+import type { MonotonicClock, Timer, Timers, TimerTask } from "../../core/ports/index.ts";
+import type { NodeLoop } from "./loop.ts";
+import { clearTimeout, setImmediate, setTimeout } from "./real-time.ts";
 
 /**
  * Maximum time between wake-ups, in ms. Node's timers are limited to 2^31 − 1 ms, so longer delays

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LogFields, Logger } from "../../core/ports/index.js";
-import { Exposition } from "../metrics/exposition.js";
-import { exposeTurns } from "../metrics/turn-metrics.js";
-import { LongTurnLog } from "./long-turn-log.js";
-import { NodeLoop } from "./loop.js";
-import { NodeTimers } from "./timers.js";
-import { type LoopUsage, TurnWatch } from "./turn-watch.js";
+import type { LogFields, Logger } from "../../core/ports/index.ts";
+import { Exposition } from "../metrics/exposition.ts";
+import { exposeTurns } from "../metrics/turn-metrics.ts";
+import { LongTurnLog } from "./long-turn-log.ts";
+import { NodeLoop } from "./loop.ts";
+import { NodeTimers } from "./timers.ts";
+import { type LoopUsage, TurnWatch } from "./turn-watch.ts";
 
 /** A clock that only the test advances. */
 class ManualTime implements LoopUsage {

@@ -1,4 +1,4 @@
-import type { MonotonicClock } from "../../core/ports/index.js";
+import type { MonotonicClock } from "../../core/ports/index.ts";
 
 /**
  * Duration above which an event loop turn is reported, in ms. A stall of just over a second is

@@ -1,5 +1,5 @@
-import { Comparison, type Conflict, conflict } from "../comparison.js";
-import { type AvroEnum, type AvroField, type AvroRecord, type AvroType, shortName, typeName } from "./avro-types.js";
+import { Comparison, type Conflict, conflict } from "../comparison.ts";
+import { type AvroEnum, type AvroField, type AvroRecord, type AvroType, shortName, typeName } from "./avro-types.ts";
 
 /** The other types that a reader of each type accepts. */
 const PROMOTED_FROM: Partial<Record<AvroType["kind"], readonly string[]>> = {

@@ -1,6 +1,6 @@
-import { counted } from "../../core/base/text.js";
-import { ByteSource } from "../byte-source.js";
-import { describeJson, type Json, JsonNumber, printJson } from "../json-tree.js";
+import { counted } from "../../core/base/text.ts";
+import { ByteSource } from "../byte-source.ts";
+import { describeJson, type Json, JsonNumber, printJson } from "../json-tree.ts";
 import {
   DecodingError,
   MAX_ELEMENTS,
@@ -13,11 +13,11 @@ import {
   toShownFloat32,
   toShownInteger,
   toShownText,
-} from "../shown-value.js";
-import { isObject } from "../typed-value.js";
-import { logicalTypeOf } from "./avro-logical-types.js";
-import { type AvroField, type AvroType, type AvroUnion, typeName } from "./avro-types.js";
-import { decimalOf, describeAllowed, readingsOf, simpleValue } from "./avro-values.js";
+} from "../shown-value.ts";
+import { isObject } from "../typed-value.ts";
+import { logicalTypeOf } from "./avro-logical-types.ts";
+import { type AvroField, type AvroType, type AvroUnion, typeName } from "./avro-types.ts";
+import { decimalOf, describeAllowed, readingsOf, simpleValue } from "./avro-values.ts";
 
 /**
  * Decodes a value. Throws a `DecodingError` if the bytes do not match the type or, if `isStrict`, its

@@ -1,7 +1,7 @@
-import { javaDouble } from "../../core/base/java-double.js";
-import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
-import type { Budget } from "../limits.js";
-import type { AvroType } from "./avro-types.js";
+import { javaDouble } from "../../core/base/java-double.ts";
+import { type Json, JsonNumber, type JsonObject } from "../json-tree.ts";
+import type { Budget } from "../limits.ts";
+import type { AvroType } from "./avro-types.ts";
 
 /** Returns a default value in its normal form, or undefined if the type does not allow it. */
 export function normalizedDefault(type: AvroType, value: Json | undefined, budget: Budget): Json | undefined {

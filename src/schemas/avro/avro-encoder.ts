@@ -1,10 +1,10 @@
-import { concatBytes } from "../../core/base/bytes.js";
-import type { Json, JsonObject } from "../json-tree.js";
-import { Budget } from "../limits.js";
-import { EncodingError, fieldPath, notAllowed, unknownField } from "../typed-value.js";
-import { normalizedDefault } from "./avro-defaults.js";
-import type { AvroRecord, AvroType, AvroUnion } from "./avro-types.js";
-import { describeAllowed, isNullable, type Reading, readingsOf, simpleValue, underlyingValue } from "./avro-values.js";
+import { concatBytes } from "../../core/base/bytes.ts";
+import type { Json, JsonObject } from "../json-tree.ts";
+import { Budget } from "../limits.ts";
+import { EncodingError, fieldPath, notAllowed, unknownField } from "../typed-value.ts";
+import { normalizedDefault } from "./avro-defaults.ts";
+import type { AvroRecord, AvroType, AvroUnion } from "./avro-types.ts";
+import { describeAllowed, isNullable, type Reading, readingsOf, simpleValue, underlyingValue } from "./avro-values.ts";
 
 const STRING: AvroType = { kind: "string", properties: new Map() };
 /** Steps that a failed attempt at a branch costs. Nested unions could otherwise take exponential time. */

@@ -2,7 +2,7 @@
 // that is unknown or annotates the wrong type has no effect.
 
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { ByteSource } from "../byte-source.js";
+import { ByteSource } from "../byte-source.ts";
 import {
   formatIsoLocal,
   NANOS_PER_DAY,
@@ -10,12 +10,12 @@ import {
   parseIsoInstant,
   parseIsoLocal,
   parseIsoTime,
-} from "../iso-times.js";
-import { type Json, JsonNumber } from "../json-tree.js";
-import { formatGuid } from "../schema-id.js";
-import { DecodingError, MAX_DECIMAL_BYTES, toShownDecimal } from "../shown-value.js";
-import { parseDecimal, twosComplement } from "../typed-value.js";
-import type { AvroType } from "./avro-types.js";
+} from "../iso-times.ts";
+import { type Json, JsonNumber } from "../json-tree.ts";
+import { formatGuid } from "../schema-id.ts";
+import { DecodingError, MAX_DECIMAL_BYTES, toShownDecimal } from "../shown-value.ts";
+import { parseDecimal, twosComplement } from "../typed-value.ts";
+import type { AvroType } from "./avro-types.ts";
 
 /** A value of the type that a logical type annotates. A string is given as its UTF-8. */
 export type Underlying = bigint | Uint8Array;

@@ -1,11 +1,11 @@
 // Avro's times and some other logical types are shown as they are stored. A filter also needs what they mean.
 
-import { newObject, type ShownValue } from "../shown-value.js";
-import { isObject, parseBytes } from "../typed-value.js";
-import { outlineOf } from "./avro-decoder.js";
-import { logicalTypeOf } from "./avro-logical-types.js";
-import type { AvroType, AvroUnion } from "./avro-types.js";
-import { decimalOf, readingsOf } from "./avro-values.js";
+import { newObject, type ShownValue } from "../shown-value.ts";
+import { isObject, parseBytes } from "../typed-value.ts";
+import { outlineOf } from "./avro-decoder.ts";
+import { logicalTypeOf } from "./avro-logical-types.ts";
+import type { AvroType, AvroUnion } from "./avro-types.ts";
+import { decimalOf, readingsOf } from "./avro-values.ts";
 
 /** Returns a decoded value with each time, decimal and UUID as people write it, and null for other simple values. */
 export function logicalValues(type: AvroType, value: ShownValue): ShownValue {

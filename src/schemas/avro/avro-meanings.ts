@@ -1,8 +1,8 @@
-import { type Conflict, conflict } from "../comparison.js";
-import { AvroComparison } from "./avro-compatibility.js";
-import { logicalTypeOf } from "./avro-logical-types.js";
-import type { AvroType } from "./avro-types.js";
-import { decimalOf } from "./avro-values.js";
+import { type Conflict, conflict } from "../comparison.ts";
+import { AvroComparison } from "./avro-compatibility.ts";
+import { logicalTypeOf } from "./avro-logical-types.ts";
+import type { AvroType } from "./avro-types.ts";
+import { decimalOf } from "./avro-values.ts";
 
 /** Finds the values whose logical type changes. Avro's libraries and Confluent's registry ignore such changes. */
 export class AvroMeanings extends AvroComparison {

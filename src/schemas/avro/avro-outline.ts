@@ -1,7 +1,7 @@
-import { ANY_TEXT, eitherForm, type FieldOutline, formOfKinds, type Outline, type ValueForm } from "../outline.js";
-import { logicalTypeOf } from "./avro-logical-types.js";
-import type { AvroType } from "./avro-types.js";
-import { decimalOf, isNullable, simpleValue } from "./avro-values.js";
+import { ANY_TEXT, eitherForm, type FieldOutline, formOfKinds, type Outline, type ValueForm } from "../outline.ts";
+import { logicalTypeOf } from "./avro-logical-types.ts";
+import type { AvroType } from "./avro-types.ts";
+import { decimalOf, isNullable, simpleValue } from "./avro-values.ts";
 
 const KINDS = {
   null: "null",

@@ -1,9 +1,9 @@
-import { repeatedValues } from "../../core/base/repeats.js";
-import { invalid, type Json, JsonNumber, type JsonObject, parseJsonTree, requireStrings } from "../json-tree.js";
-import { Budget, PartCount, qualifiedName, SchemaError, scopeOf } from "../limits.js";
-import type { Reference } from "../typed-value.js";
-import { normalizedDefault } from "./avro-defaults.js";
-import { type AvroField, type AvroType, type NamedType, PRIMITIVES, type Primitive, typeName } from "./avro-types.js";
+import { repeatedValues } from "../../core/base/repeats.ts";
+import { invalid, type Json, JsonNumber, type JsonObject, parseJsonTree, requireStrings } from "../json-tree.ts";
+import { Budget, PartCount, qualifiedName, SchemaError, scopeOf } from "../limits.ts";
+import type { Reference } from "../typed-value.ts";
+import { normalizedDefault } from "./avro-defaults.ts";
+import { type AvroField, type AvroType, type NamedType, PRIMITIVES, type Primitive, typeName } from "./avro-types.ts";
 
 const TYPE_ATTRIBUTES = "type name namespace doc aliases fields symbols items values size".split(" ");
 const FIELD_ATTRIBUTES = ["name", "type", "doc", "default", "order", "aliases"];

@@ -1,9 +1,9 @@
-import { javaDouble } from "../../core/base/java-double.js";
-import { type Json, JsonNumber, type JsonObject, printJson, withSortedKeys } from "../json-tree.js";
-import { Budget, scopeOf } from "../limits.js";
-import { normalizedDefault } from "./avro-defaults.js";
-import type { AvroFile } from "./avro-parser.js";
-import { type AvroField, type AvroType, type NamedType, PRIMITIVES, shortName } from "./avro-types.js";
+import { javaDouble } from "../../core/base/java-double.ts";
+import { type Json, JsonNumber, type JsonObject, printJson, withSortedKeys } from "../json-tree.ts";
+import { Budget, scopeOf } from "../limits.ts";
+import { normalizedDefault } from "./avro-defaults.ts";
+import type { AvroFile } from "./avro-parser.ts";
+import { type AvroField, type AvroType, type NamedType, PRIMITIVES, shortName } from "./avro-types.ts";
 
 type Member = readonly [name: string, value: Json | undefined];
 

@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from "../json-tree.js";
+import type { Json, JsonObject } from "../json-tree.ts";
 
 export const PRIMITIVES = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const;
 export type Primitive = (typeof PRIMITIVES)[number];

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { type Codec, createCodec } from "../codec.js";
-import { AvroComparison } from "./avro-compatibility.js";
-import { parseAvro } from "./avro-parser.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { type Codec, createCodec } from "../codec.ts";
+import { AvroComparison } from "./avro-compatibility.ts";
+import { parseAvro } from "./avro-parser.ts";
 
 const SEEDS = Number(process.env.HOLDFAST_SCHEMA_SEEDS ?? 100);
 const UUID = "123e4567-e89b-12d3-a456-426614174000";

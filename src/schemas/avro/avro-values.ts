@@ -1,6 +1,6 @@
 // How JSON stands for Avro's values. The decoder and the encoder both follow these rules.
-import { type Json, JsonNumber } from "../json-tree.js";
-import { MAX_SCALE, toShownFloat32 } from "../shown-value.js";
+import { type Json, JsonNumber } from "../json-tree.ts";
+import { MAX_SCALE, toShownFloat32 } from "../shown-value.ts";
 import {
   parseBytes,
   parseFloatValue,
@@ -8,9 +8,9 @@ import {
   parseScaled,
   parseText,
   twosComplement,
-} from "../typed-value.js";
-import { logicalTypeOf, parseWritten, type Underlying } from "./avro-logical-types.js";
-import { type AvroType, type AvroUnion, typeName } from "./avro-types.js";
+} from "../typed-value.ts";
+import { logicalTypeOf, parseWritten, type Underlying } from "./avro-logical-types.ts";
+import { type AvroType, type AvroUnion, typeName } from "./avro-types.ts";
 
 /** How well a value suits a type, whatever it contains. */
 const Fit = { none: 0, converted: 1, natural: 2, exclusive: 3 } as const;

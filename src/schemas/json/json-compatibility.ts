@@ -1,9 +1,9 @@
-import type { Patterns } from "../../core/ports/index.js";
-import { Comparison, type Conflict, conflict } from "../comparison.js";
-import { type Evaluation, merged, strictestForm } from "./json-evaluation.js";
-import { areDisjoint, narrowed, resolved } from "./json-narrowing.js";
-import type { ArrayShape, Bounds, CombinedShape, ObjectShape, Shape, UnevaluatedShape } from "./json-shapes.js";
-import { PropertyPatterns } from "./property-patterns.js";
+import type { Patterns } from "../../core/ports/index.ts";
+import { Comparison, type Conflict, conflict } from "../comparison.ts";
+import { type Evaluation, merged, strictestForm } from "./json-evaluation.ts";
+import { areDisjoint, narrowed, resolved } from "./json-narrowing.ts";
+import type { ArrayShape, Bounds, CombinedShape, ObjectShape, Shape, UnevaluatedShape } from "./json-shapes.ts";
+import { PropertyPatterns } from "./property-patterns.ts";
 
 /**
  * How much a comparison assumes about writers. `exact` assumes nothing. `confluent` overlooks the few

@@ -1,6 +1,6 @@
-import { describeJson, type Json, type JsonObject, parseJsonTree } from "../json-tree.js";
-import { type Budget, PartCount, SchemaError } from "../limits.js";
-import type { Reference } from "../typed-value.js";
+import { describeJson, type Json, type JsonObject, parseJsonTree } from "../json-tree.ts";
+import { type Budget, PartCount, SchemaError } from "../limits.ts";
+import type { Reference } from "../typed-value.ts";
 
 /** Address against which relative names are resolved if a schema has no `$id`. */
 const DEFAULT_BASE = "schema://registry/";

@@ -1,6 +1,6 @@
 // Chooses the error to show. The validator lists all errors, each followed by its causes.
 import type { OutputUnit } from "@cfworker/json-schema";
-import { abbreviatedJson, EncodingError } from "../typed-value.js";
+import { abbreviatedJson, EncodingError } from "../typed-value.ts";
 
 /** Keywords whose errors only announce their causes. */
 const ENCLOSING = new Set([

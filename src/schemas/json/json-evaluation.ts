@@ -1,6 +1,6 @@
 // `unevaluatedProperties` and `unevaluatedItems` apply to what no schema for the same value has evaluated.
-import type { Budget } from "../limits.js";
-import { ANYTHING, type ArrayShape, type ObjectShape, type Shape, type UnevaluatedShape } from "./json-shapes.js";
+import type { Budget } from "../limits.ts";
+import { ANYTHING, type ArrayShape, type ObjectShape, type Shape, type UnevaluatedShape } from "./json-shapes.ts";
 
 /** The properties or items that a schema evaluates. */
 export interface Evaluation {

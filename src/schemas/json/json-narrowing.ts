@@ -1,7 +1,7 @@
 // What shapes reveal about each other's values.
-import type { Budget } from "../limits.js";
-import { closed, merged } from "./json-evaluation.js";
-import type { Bounds, Shape } from "./json-shapes.js";
+import type { Budget } from "../limits.ts";
+import { closed, merged } from "./json-evaluation.ts";
+import type { Bounds, Shape } from "./json-shapes.ts";
 
 const TYPES: readonly string[] = ["null", "boolean", "integer", "number", "string", "array", "object"];
 

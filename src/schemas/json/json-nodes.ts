@@ -1,7 +1,7 @@
-import { describeJson, invalid, type Json, type JsonObject } from "../json-tree.js";
-import { Budget, SchemaError } from "../limits.js";
-import type { Reference } from "../typed-value.js";
-import { JsonDocuments, RECURSIVE_ANCHOR } from "./json-documents.js";
+import { describeJson, invalid, type Json, type JsonObject } from "../json-tree.ts";
+import { Budget, SchemaError } from "../limits.ts";
+import type { Reference } from "../typed-value.ts";
+import { JsonDocuments, RECURSIVE_ANCHOR } from "./json-documents.ts";
 
 export const REFERENCE_KEYWORDS = ["$ref", "$dynamicRef", "$recursiveRef"] as const;
 export type ReferenceKeyword = (typeof REFERENCE_KEYWORDS)[number];

@@ -1,9 +1,9 @@
-import { type Json, JsonNumber } from "../json-tree.js";
-import { SchemaError } from "../limits.js";
-import type { Outline, ValueForm, ValueKind } from "../outline.js";
-import type { SchemaNode, Subschema } from "./json-nodes.js";
-import type { JsonValidator } from "./json-validator.js";
-import { unicodePattern } from "./unicode-pattern.js";
+import { type Json, JsonNumber } from "../json-tree.ts";
+import { SchemaError } from "../limits.ts";
+import type { Outline, ValueForm, ValueKind } from "../outline.ts";
+import type { SchemaNode, Subschema } from "./json-nodes.ts";
+import type { JsonValidator } from "./json-validator.ts";
+import { unicodePattern } from "./unicode-pattern.ts";
 
 /** Kinds by the value of `type` or `format`. */
 const KINDS = new Map<Json | undefined, ValueKind>([

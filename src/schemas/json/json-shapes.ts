@@ -1,8 +1,8 @@
-import { invalid, type Json, JsonNumber, printJson, requireStrings, withSortedKeys } from "../json-tree.js";
-import { SchemaError } from "../limits.js";
-import type { Reference } from "../typed-value.js";
-import type { Branch, Evaluation } from "./json-evaluation.js";
-import { parseNodes, REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.js";
+import { invalid, type Json, JsonNumber, printJson, requireStrings, withSortedKeys } from "../json-tree.ts";
+import { SchemaError } from "../limits.ts";
+import type { Reference } from "../typed-value.ts";
+import type { Branch, Evaluation } from "./json-evaluation.ts";
+import { parseNodes, REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.ts";
 
 /** Numeric keywords, such as `maxLength`, and their values. */
 export type Bounds = ReadonlyMap<string, number>;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createCodec } from "../codec.js";
+import { createCodec } from "../codec.ts";
 
 const LATEST = "https://json-schema.org/draft/2020-12/schema";
 

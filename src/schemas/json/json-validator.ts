@@ -1,10 +1,10 @@
 import { type OutputUnit, type SchemaObject, Validator } from "@cfworker/json-schema";
-import { type Json, JsonNumber } from "../json-tree.js";
-import { EncodingError } from "../typed-value.js";
-import { toEncodingError } from "./json-errors.js";
-import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.js";
-import { BOUNDS, boundsOf, itemKeywords } from "./json-shapes.js";
-import { unicodePattern } from "./unicode-pattern.js";
+import { type Json, JsonNumber } from "../json-tree.ts";
+import { EncodingError } from "../typed-value.ts";
+import { toEncodingError } from "./json-errors.ts";
+import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.ts";
+import { BOUNDS, boundsOf, itemKeywords } from "./json-shapes.ts";
+import { unicodePattern } from "./unicode-pattern.ts";
 
 const DATA_KEYWORDS = ["type", "const", "enum", "required", "dependentRequired", "uniqueItems"];
 const NUMBER_KEYWORDS = [...Object.values(BOUNDS).flat(), "minContains", "maxContains"];

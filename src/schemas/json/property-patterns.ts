@@ -1,7 +1,7 @@
-import { expandedSize } from "../../core/base/regex-size.js";
-import type { Pattern, Patterns } from "../../core/ports/index.js";
-import type { Budget } from "../limits.js";
-import type { ObjectShape, Shape } from "./json-shapes.js";
+import { expandedSize } from "../../core/base/regex-size.ts";
+import type { Pattern, Patterns } from "../../core/ports/index.ts";
+import type { Budget } from "../limits.ts";
+import type { ObjectShape, Shape } from "./json-shapes.ts";
 
 /** Steps that compiling a pattern costs for each of its characters. */
 const COMPILE_STEPS = 40;

@@ -1,5 +1,5 @@
-import { bytesOf, escapedBytes } from "./proto-strings.js";
-import { parseFloatLiteral, parseInteger, SCALAR_TYPES } from "./proto-tree.js";
+import { bytesOf, escapedBytes } from "./proto-strings.ts";
+import { parseFloatLiteral, parseInteger, SCALAR_TYPES } from "./proto-tree.ts";
 
 /** Returns the default of a field as protoc writes it to a descriptor. */
 export function descriptorDefault(type: string, text: string): string {

@@ -1,10 +1,10 @@
 import { type DescMessage, fromBinary, isFieldSet } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import * as wkt from "@bufbuild/protobuf/wkt";
-import { checkNesting, PartCount, SchemaError } from "../limits.js";
-import { OptionReader } from "./option-reader.js";
-import { supportedEdition } from "./proto-parser.js";
-import { textOf, unescaped } from "./proto-strings.js";
+import { checkNesting, PartCount, SchemaError } from "../limits.ts";
+import { OptionReader } from "./option-reader.ts";
+import { supportedEdition } from "./proto-parser.ts";
+import { textOf, unescaped } from "./proto-strings.ts";
 import {
   type Container,
   type Enum,
@@ -17,8 +17,8 @@ import {
   type ProtoFile,
   type Range,
   type Service,
-} from "./proto-tree.js";
-import { isPair, ProtoTypes } from "./proto-types.js";
+} from "./proto-tree.ts";
+import { isPair, ProtoTypes } from "./proto-types.ts";
 
 const { FieldDescriptorProto_Label: Label, FieldDescriptorProto_Type: Type } = wkt;
 const VISIBILITIES = [undefined, "local", "export"] as const;

@@ -1,8 +1,8 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import * as wkt from "@bufbuild/protobuf/wkt";
-import { qualifiedName } from "../limits.js";
-import { descriptorDefault } from "./descriptor-defaults.js";
-import { OptionWriter } from "./option-writer.js";
+import { qualifiedName } from "../limits.ts";
+import { descriptorDefault } from "./descriptor-defaults.ts";
+import { OptionWriter } from "./option-writer.ts";
 import {
   type Container,
   camelCase,
@@ -19,8 +19,8 @@ import {
   type Range,
   SCALAR_TYPES,
   type Service,
-} from "./proto-tree.js";
-import type { ProtoTypes } from "./proto-types.js";
+} from "./proto-tree.ts";
+import type { ProtoTypes } from "./proto-types.ts";
 
 const { FieldDescriptorProto_Label: Label, FieldDescriptorProto_Type: Type } = wkt;
 const LABELS = { "": Label.OPTIONAL, optional: Label.OPTIONAL, required: Label.REQUIRED, repeated: Label.REPEATED };

@@ -2,13 +2,13 @@ import { type DescMessage, isFieldSet, type MessageShape, toBinary } from "@bufb
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import type { UninterpretedOption } from "@bufbuild/protobuf/wkt";
 import { UninterpretedOptionSchema } from "@bufbuild/protobuf/wkt";
-import { checkNesting, type PartCount } from "../limits.js";
-import { toShownFloat32 } from "../shown-value.js";
-import { type FieldLayout, isMessage, isPackable, ProtoLayouts, readGroup, type ScalarType } from "./proto-layouts.js";
-import { parseOptionValue } from "./proto-parser.js";
-import { textOf } from "./proto-strings.js";
-import type { Literal, Option, OptionValue } from "./proto-tree.js";
-import type { EnumType, MessageType, ProtoTypes } from "./proto-types.js";
+import { checkNesting, type PartCount } from "../limits.ts";
+import { toShownFloat32 } from "../shown-value.ts";
+import { type FieldLayout, isMessage, isPackable, ProtoLayouts, readGroup, type ScalarType } from "./proto-layouts.ts";
+import { parseOptionValue } from "./proto-parser.ts";
+import { textOf } from "./proto-strings.ts";
+import type { Literal, Option, OptionValue } from "./proto-tree.ts";
+import type { EnumType, MessageType, ProtoTypes } from "./proto-types.ts";
 
 /** Converts the options of a descriptor to those of a .proto file. */
 export class OptionReader {

@@ -1,11 +1,11 @@
 import { create, type DescMessage, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { FileOptionsSchema, type UninterpretedOption, UninterpretedOptionSchema } from "@bufbuild/protobuf/wkt";
-import { SchemaError } from "../limits.js";
-import { type FieldLayout, isMessage, isWide, ProtoLayouts, rangeOf, type ScalarType } from "./proto-layouts.js";
-import { normalizedOptions, optionPath } from "./proto-options.js";
-import { printValue } from "./proto-printer.js";
-import { bytesOf, textOf } from "./proto-strings.js";
+import { SchemaError } from "../limits.ts";
+import { type FieldLayout, isMessage, isWide, ProtoLayouts, rangeOf, type ScalarType } from "./proto-layouts.ts";
+import { normalizedOptions, optionPath } from "./proto-options.ts";
+import { printValue } from "./proto-printer.ts";
+import { bytesOf, textOf } from "./proto-strings.ts";
 import {
   addMember,
   isLiteral,
@@ -15,8 +15,8 @@ import {
   optionText,
   parseFloatLiteral,
   parseInteger,
-} from "./proto-tree.js";
-import type { EnumType, MessageType, ProtoTypes } from "./proto-types.js";
+} from "./proto-tree.ts";
+import type { EnumType, MessageType, ProtoTypes } from "./proto-types.ts";
 
 const UNINTERPRETED = 999;
 

@@ -1,8 +1,8 @@
-import { type Conflict, conflict } from "../comparison.js";
-import { Budget, scopeOf } from "../limits.js";
-import { type FieldFeatures, fieldFeatures, isClosedEnum } from "./proto-features.js";
-import { containersOf, type Field, fieldsByOneof, isMapEntry, type ProtoFile, SCALAR_TYPES } from "./proto-tree.js";
-import type { EnumType, MessageType, ProtoTypes } from "./proto-types.js";
+import { type Conflict, conflict } from "../comparison.ts";
+import { Budget, scopeOf } from "../limits.ts";
+import { type FieldFeatures, fieldFeatures, isClosedEnum } from "./proto-features.ts";
+import { containersOf, type Field, fieldsByOneof, isMapEntry, type ProtoFile, SCALAR_TYPES } from "./proto-tree.ts";
+import type { EnumType, MessageType, ProtoTypes } from "./proto-types.ts";
 
 /** For each scalar type that shares its encoding with another, the first type of that group. */
 const SAME_ENCODING: Readonly<Record<string, string>> = {

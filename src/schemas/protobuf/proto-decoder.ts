@@ -1,6 +1,6 @@
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { concatBytes } from "../../core/base/bytes.js";
-import { ByteSource } from "../byte-source.js";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { ByteSource } from "../byte-source.ts";
 import {
   type DecodedValue,
   DecodingError,
@@ -13,8 +13,8 @@ import {
   toShownFloat32,
   toShownInteger,
   toShownText,
-} from "../shown-value.js";
-import { parseBytes } from "../typed-value.js";
+} from "../shown-value.ts";
+import { parseBytes } from "../typed-value.ts";
 import {
   type FieldLayout,
   isMessage,
@@ -22,9 +22,9 @@ import {
   type ProtoLayouts,
   readGroup,
   type ScalarType,
-} from "./proto-layouts.js";
-import type { EnumType, MessageType } from "./proto-types.js";
-import { ANY, hasInlineFields, SHORT_FORMS } from "./short-forms.js";
+} from "./proto-layouts.ts";
+import type { EnumType, MessageType } from "./proto-types.ts";
+import { ANY, hasInlineFields, SHORT_FORMS } from "./short-forms.ts";
 
 type Fields = Record<string, ShownValue>;
 

@@ -1,6 +1,6 @@
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import type { Json, JsonObject } from "../json-tree.js";
-import { toShownBytes } from "../shown-value.js";
+import type { Json, JsonObject } from "../json-tree.ts";
+import { toShownBytes } from "../shown-value.ts";
 import {
   EncodingError,
   fieldPath,
@@ -9,10 +9,10 @@ import {
   parseIntegerValue,
   parseText,
   unknownField,
-} from "../typed-value.js";
-import { type FieldLayout, isMessage, isWide, type ProtoLayouts, rangeOf, type ScalarType } from "./proto-layouts.js";
-import { type EnumType, isPair, type MessageType } from "./proto-types.js";
-import { ANY, hasInlineFields, parseHexOrBase64, SHORT_FORMS, VALUE } from "./short-forms.js";
+} from "../typed-value.ts";
+import { type FieldLayout, isMessage, isWide, type ProtoLayouts, rangeOf, type ScalarType } from "./proto-layouts.ts";
+import { type EnumType, isPair, type MessageType } from "./proto-types.ts";
+import { ANY, hasInlineFields, parseHexOrBase64, SHORT_FORMS, VALUE } from "./short-forms.ts";
 
 /**
  * Encodes the message `name`, or the first if `name` is null, after its indexes. Throws an

@@ -1,6 +1,6 @@
 // Editions replace the differences between proto2 and proto3 with features, which a file sets for all
 // its fields and enums, or a field or enum for itself.
-import { SchemaError } from "../limits.js";
+import { SchemaError } from "../limits.ts";
 import {
   containersOf,
   declaredFields,
@@ -10,7 +10,7 @@ import {
   type Option,
   optionText,
   type ProtoFile,
-} from "./proto-tree.js";
+} from "./proto-tree.ts";
 
 export const EDITIONS: readonly string[] = ["2023", "2024"];
 

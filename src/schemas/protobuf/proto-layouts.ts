@@ -1,6 +1,6 @@
 import { type BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { qualifiedName, SchemaError, scopeOf } from "../limits.js";
-import { fieldFeatures } from "./proto-features.js";
+import { qualifiedName, SchemaError, scopeOf } from "../limits.ts";
+import { fieldFeatures } from "./proto-features.ts";
 import {
   camelCase,
   compiledMessages,
@@ -11,8 +11,8 @@ import {
   optionText,
   type ProtoFile,
   SCALAR_TYPES,
-} from "./proto-tree.js";
-import type { EnumType, MessageType, ProtoTypes } from "./proto-types.js";
+} from "./proto-tree.ts";
+import type { EnumType, MessageType, ProtoTypes } from "./proto-types.ts";
 
 /** Maximum number of messages that are tried for a record's indexes. */
 const MAX_CANDIDATES = 8;

@@ -1,11 +1,11 @@
-import { SchemaError } from "../limits.js";
-import type { Reference } from "../typed-value.js";
-import { descriptorName, isDescriptor } from "./descriptor-reader.js";
-import { SERVED_NAME, toDescriptor } from "./descriptor-writer.js";
-import { normalizeProto } from "./proto-normalizer.js";
-import { printProto } from "./proto-printer.js";
-import { ProtoSchema } from "./proto-schema.js";
-import { ProtoTypes } from "./proto-types.js";
+import { SchemaError } from "../limits.ts";
+import type { Reference } from "../typed-value.ts";
+import { descriptorName, isDescriptor } from "./descriptor-reader.ts";
+import { SERVED_NAME, toDescriptor } from "./descriptor-writer.ts";
+import { normalizeProto } from "./proto-normalizer.ts";
+import { printProto } from "./proto-printer.ts";
+import { ProtoSchema } from "./proto-schema.ts";
+import { ProtoTypes } from "./proto-types.ts";
 
 /** A request for a schema whose text no version has. */
 export interface Search {

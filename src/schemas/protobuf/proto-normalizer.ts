@@ -1,6 +1,6 @@
-import { qualifiedName } from "../limits.js";
-import { isClosedEnum } from "./proto-features.js";
-import { normalizedOptions } from "./proto-options.js";
+import { qualifiedName } from "../limits.ts";
+import { isClosedEnum } from "./proto-features.ts";
+import { normalizedOptions } from "./proto-options.ts";
 import {
   type Container,
   type Enum,
@@ -12,8 +12,8 @@ import {
   type ProtoFile,
   type Range,
   SCALAR_TYPES,
-} from "./proto-tree.js";
-import type { ProtoTypes } from "./proto-types.js";
+} from "./proto-tree.ts";
+import type { ProtoTypes } from "./proto-types.ts";
 
 /**
  * Returns a file in its normal form: names are absolute, and everything whose order has no meaning

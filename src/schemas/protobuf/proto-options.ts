@@ -1,6 +1,6 @@
-import { javaDouble } from "../../core/base/java-double.js";
-import { MAX_NESTING, SchemaError } from "../limits.js";
-import { addMember, isLiteral, type Option, type OptionValue, parseInteger } from "./proto-tree.js";
+import { javaDouble } from "../../core/base/java-double.ts";
+import { MAX_NESTING, SchemaError } from "../limits.ts";
+import { addMember, isLiteral, type Option, type OptionValue, parseInteger } from "./proto-tree.ts";
 
 /**
  * Returns options in their normal form: sorted, and with `(a).b = 1` and `(a).c = 2` merged into

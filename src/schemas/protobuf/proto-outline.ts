@@ -1,5 +1,5 @@
-import { ANY_TEXT, formOfKinds, type Outline, type ValueForm } from "../outline.js";
-import { type FieldLayout, isMessage, type ProtoLayouts } from "./proto-layouts.js";
+import { ANY_TEXT, formOfKinds, type Outline, type ValueForm } from "../outline.ts";
+import { type FieldLayout, isMessage, type ProtoLayouts } from "./proto-layouts.ts";
 
 const LIST_MESSAGES = ["google.protobuf.ListValue", "google.protobuf.Value"];
 /** Forms of the messages that JSON does not write as objects. */

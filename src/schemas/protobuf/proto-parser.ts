@@ -1,6 +1,6 @@
-import { PartCount, SchemaError } from "../limits.js";
-import { EDITIONS } from "./proto-features.js";
-import { ProtoTokens } from "./proto-tokens.js";
+import { PartCount, SchemaError } from "../limits.ts";
+import { EDITIONS } from "./proto-features.ts";
+import { ProtoTokens } from "./proto-tokens.ts";
 import {
   addMember,
   type Container,
@@ -22,7 +22,7 @@ import {
   type Range,
   type Reading,
   type Service,
-} from "./proto-tree.js";
+} from "./proto-tree.ts";
 
 const LABELS = ["optional", "required", "repeated"] as const;
 const VISIBILITIES = ["export", "local"] as const;

@@ -1,4 +1,4 @@
-import { quoted } from "./proto-strings.js";
+import { quoted } from "./proto-strings.ts";
 import {
   type Enum,
   type Extend,
@@ -18,7 +18,7 @@ import {
   type ProtoFile,
   type Range,
   type Service,
-} from "./proto-tree.js";
+} from "./proto-tree.ts";
 
 /** Lines of text. A nested list is indented by one more level. */
 type Lines = (string | Lines)[];

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Edition, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { createCodec } from "../codec.js";
-import { toDescriptor } from "./descriptor-writer.js";
-import { printProto } from "./proto-printer.js";
-import { ProtoSchema } from "./proto-schema.js";
+import { createCodec } from "../codec.ts";
+import { toDescriptor } from "./descriptor-writer.ts";
+import { printProto } from "./proto-printer.ts";
+import { ProtoSchema } from "./proto-schema.ts";
 
 const parse = (text: string): ProtoSchema => new ProtoSchema(text, [], "strict");
 const stored = (text: string): string => printProto(parse(text).file);

@@ -1,12 +1,12 @@
-import { Budget, PartCount, SchemaError } from "../limits.js";
-import type { Reference } from "../typed-value.js";
-import { fromDescriptor, isDescriptor } from "./descriptor-reader.js";
-import { OptionWriter } from "./option-writer.js";
-import { checkFeatures } from "./proto-features.js";
-import { parseProto } from "./proto-parser.js";
-import { printValue } from "./proto-printer.js";
-import { containersOf, declaredFields, isKeyType, type ProtoFile, type Reading, SCALAR_TYPES } from "./proto-tree.js";
-import { ProtoTypes } from "./proto-types.js";
+import { Budget, PartCount, SchemaError } from "../limits.ts";
+import type { Reference } from "../typed-value.ts";
+import { fromDescriptor, isDescriptor } from "./descriptor-reader.ts";
+import { OptionWriter } from "./option-writer.ts";
+import { checkFeatures } from "./proto-features.ts";
+import { parseProto } from "./proto-parser.ts";
+import { printValue } from "./proto-printer.ts";
+import { containersOf, declaredFields, isKeyType, type ProtoFile, type Reading, SCALAR_TYPES } from "./proto-tree.ts";
+import { ProtoTypes } from "./proto-types.ts";
 
 /** A .proto file or base64 descriptor, with the types that it can use. */
 export class ProtoSchema extends ProtoTypes {

@@ -1,9 +1,9 @@
 import { fromBinary, toJsonString } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { SchemaError } from "../limits.js";
-import { isDescriptor } from "./descriptor-reader.js";
-import { ProtoLayouts } from "./proto-layouts.js";
-import { ProtoSchema } from "./proto-schema.js";
+import { SchemaError } from "../limits.ts";
+import { isDescriptor } from "./descriptor-reader.ts";
+import { ProtoLayouts } from "./proto-layouts.ts";
+import { ProtoSchema } from "./proto-schema.ts";
 
 /**
  * Returns the names of a schema's messages, of which an invalid schema has none. If the schema is a

@@ -1,7 +1,7 @@
-import { describePosition } from "../json-tree.js";
-import { checkNesting, type PartCount, SchemaError } from "../limits.js";
-import { unescaped } from "./proto-strings.js";
-import { parseInteger } from "./proto-tree.js";
+import { describePosition } from "../json-tree.ts";
+import { checkNesting, type PartCount, SchemaError } from "../limits.ts";
+import { unescaped } from "./proto-strings.ts";
+import { parseInteger } from "./proto-tree.ts";
 
 /** White space, which includes a byte order mark, or one comment. */
 const SKIPPED = /\s+|\/\/[^\r\n]*|\/\*[\s\S]*?\*\//y;

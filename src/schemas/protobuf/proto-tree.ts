@@ -1,5 +1,5 @@
 // The syntax tree of a .proto file.
-import { qualifiedName } from "../limits.js";
+import { qualifiedName } from "../limits.ts";
 
 export const MAX_FIELD_NUMBER = 2 ** 29 - 1;
 export const MAX_ENUM_NUMBER = 2 ** 31 - 1;

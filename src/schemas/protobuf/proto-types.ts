@@ -1,5 +1,5 @@
-import { qualifiedName, SchemaError, scopeOf } from "../limits.js";
-import { parseProto } from "./proto-parser.js";
+import { qualifiedName, SchemaError, scopeOf } from "../limits.ts";
+import { parseProto } from "./proto-parser.ts";
 import {
   containersOf,
   type Enum,
@@ -9,8 +9,8 @@ import {
   isMapEntry,
   type Message,
   type ProtoFile,
-} from "./proto-tree.js";
-import { WELL_KNOWN_TYPES } from "./well-known-types.js";
+} from "./proto-tree.ts";
+import { WELL_KNOWN_TYPES } from "./well-known-types.ts";
 
 /** A message with its full name and the file that declares it. */
 export interface MessageType {

@@ -1,9 +1,9 @@
 // Some built-in messages, such as times, are shown as a single value. Their fields can always be
 // entered too, and are shown if the short form would lose something.
-import { parseIsoInstant } from "../iso-times.js";
-import { type Json, JsonNumber, type JsonObject } from "../json-tree.js";
-import { MAX_SCALE, type ShownValue, toShownBytes, toShownDecimal } from "../shown-value.js";
-import { parseBytes, parseDecimal, twosComplement } from "../typed-value.js";
+import { parseIsoInstant } from "../iso-times.ts";
+import { type Json, JsonNumber, type JsonObject } from "../json-tree.ts";
+import { MAX_SCALE, type ShownValue, toShownBytes, toShownDecimal } from "../shown-value.ts";
+import { parseBytes, parseDecimal, twosComplement } from "../typed-value.ts";
 
 interface ShortForm {
   /** Description of the form, for errors. */

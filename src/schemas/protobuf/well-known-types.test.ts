@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createCodec } from "../codec.js";
+import { createCodec } from "../codec.ts";
 
 /**
  * The .proto files that are built into Confluent's deserializers and define messages, each paired

@@ -1,4 +1,4 @@
-import { DESCRIPTOR_TYPES } from "./descriptor-types.js";
+import { DESCRIPTOR_TYPES } from "./descriptor-types.ts";
 
 /**
  * The types of the .proto files that are built into Confluent's deserializers. Schemas import these

@@ -1,11 +1,11 @@
-import { readInt32, readInt64 } from "../../core/base/bytes.js";
-import type { Inode } from "../disk/inode.js";
-import type { SimNode } from "../sim-node.js";
-import { type ReadRecord, readRecords, transactionRoleOf } from "../workload/records.js";
-import { intactBatchesIn, segmentFiles } from "./disk-log.js";
-import type { PartitionChecker } from "./partition-checker.js";
-import type { LogProbe } from "./probes.js";
-import type { ShadowBatch } from "./shadow-log.js";
+import { readInt32, readInt64 } from "../../core/base/bytes.ts";
+import type { Inode } from "../disk/inode.ts";
+import type { SimNode } from "../sim-node.ts";
+import { type ReadRecord, readRecords, transactionRoleOf } from "../workload/records.ts";
+import { intactBatchesIn, segmentFiles } from "./disk-log.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
+import type { LogProbe } from "./probes.ts";
+import type { ShadowBatch } from "./shadow-log.ts";
 
 /**
  * Returns what compaction must preserve: the last committed record of each key, unless that is a

@@ -1,7 +1,7 @@
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import type { ConsumerChange, LoggedConsumerGroup } from "./consumer-group-log.js";
-import type { SentCommit } from "./group-checker.js";
-import { Violation } from "./violation.js";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import type { ConsumerChange, LoggedConsumerGroup } from "./consumer-group-log.ts";
+import type { SentCommit } from "./group-checker.ts";
+import { Violation } from "./violation.ts";
 
 /** A consuming member, as reported by the simulated client. */
 interface ConsumingMember {

@@ -1,6 +1,6 @@
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.js";
-import { GroupRecords } from "../../core/protocol/group-records.js";
-import type { ConsumerGroupProbe } from "./probes.js";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.ts";
+import { GroupRecords } from "../../core/protocol/group-records.ts";
+import type { ConsumerGroupProbe } from "./probes.ts";
 
 /** A change that a record makes to a consumer group. A null value represents a tombstone. */
 export type ConsumerChange =

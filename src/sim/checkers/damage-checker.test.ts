@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { SimNode } from "../sim-node.js";
-import { DamageChecker } from "./damage-checker.js";
-import type { PartitionChecker } from "./partition-checker.js";
-import type { LogProbe } from "./probes.js";
+import type { SimNode } from "../sim-node.ts";
+import { DamageChecker } from "./damage-checker.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
+import type { LogProbe } from "./probes.ts";
 
 /** Returns whether a loaded log may lack durable records after a fault has changed the file at `path`. */
 function isExcused(path: string, truncatedFrom: number, logEndOffset: number): boolean {

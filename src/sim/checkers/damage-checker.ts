@@ -1,15 +1,15 @@
-import { isStrayDirectoryName } from "../../core/storage/files/file-names.js";
-import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.js";
-import { WRITTEN_ENDS_FILE } from "../../core/storage/inventory/written-ends.js";
-import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.js";
-import { DATA_DIRECTORIES } from "../data-directories.js";
-import type { SimNode } from "../sim-node.js";
-import { findCompactedDamage } from "./compacted-log.js";
-import { intactBatchesIn, segmentFiles } from "./disk-log.js";
-import type { PartitionChecker } from "./partition-checker.js";
-import type { LogProbe } from "./probes.js";
-import { isSameBatch, type ShadowBatch } from "./shadow-log.js";
-import { Violation } from "./violation.js";
+import { isStrayDirectoryName } from "../../core/storage/files/file-names.ts";
+import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.ts";
+import { WRITTEN_ENDS_FILE } from "../../core/storage/inventory/written-ends.ts";
+import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.ts";
+import { DATA_DIRECTORIES } from "../data-directories.ts";
+import type { SimNode } from "../sim-node.ts";
+import { findCompactedDamage } from "./compacted-log.ts";
+import { intactBatchesIn, segmentFiles } from "./disk-log.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
+import type { LogProbe } from "./probes.ts";
+import { isSameBatch, type ShadowBatch } from "./shadow-log.ts";
+import { Violation } from "./violation.ts";
 
 const FUTURE_SUFFIX = /\.\w+-future$/;
 

@@ -1,8 +1,8 @@
-import { readInt32, readInt64 } from "../../core/base/bytes.js";
-import { crc32c } from "../../core/base/crc32c.js";
-import type { Inode } from "../disk/inode.js";
-import type { SimDisk } from "../disk/sim-disk.js";
-import type { ShadowBatch } from "./shadow-log.js";
+import { readInt32, readInt64 } from "../../core/base/bytes.ts";
+import { crc32c } from "../../core/base/crc32c.ts";
+import type { Inode } from "../disk/inode.ts";
+import type { SimDisk } from "../disk/sim-disk.ts";
+import type { ShadowBatch } from "./shadow-log.ts";
 
 const HEADER_BYTES = 61;
 

@@ -1,21 +1,21 @@
-import { equalBytes } from "../../core/base/bytes.js";
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.js";
-import { offsetsPartitionsOf } from "../configs/node-properties.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import type { ClusterChecker } from "./cluster-checker.js";
-import { ConsumerGroupChecker } from "./consumer-group-checker.js";
-import { type GroupLogRecord, type GroupRecord, GroupReplay, type LoggedGroup, readGroupBatches } from "./group-log.js";
-import type { PartitionChecker } from "./partition-checker.js";
+import { equalBytes } from "../../core/base/bytes.ts";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.ts";
+import { offsetsPartitionsOf } from "../configs/node-properties.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import type { ClusterChecker } from "./cluster-checker.ts";
+import { ConsumerGroupChecker } from "./consumer-group-checker.ts";
+import { type GroupLogRecord, type GroupRecord, GroupReplay, type LoggedGroup, readGroupBatches } from "./group-log.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
 import type {
   ClassicGroupProbe,
   ConsumerGroupProbe,
   CoordinatorPartitionProbe,
   CoordinatorProbe,
   GroupProbe,
-} from "./probes.js";
-import type { ShadowLog } from "./shadow-log.js";
-import { Violation } from "./violation.js";
+} from "./probes.ts";
+import type { ShadowLog } from "./shadow-log.ts";
+import { Violation } from "./violation.ts";
 
 /**
  * An offset commit as sent by a member. `stamp` is stored as the commit's metadata and identifies

@@ -1,12 +1,12 @@
-import { readInt32, readInt64 } from "../../core/base/bytes.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.js";
-import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.js";
-import { GroupRecords } from "../../core/protocol/group-records.js";
-import { batchBytes, isControl, isTransactional, producerId } from "../../core/protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../core/protocol/records/control.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { SIM_COMPRESSION } from "../ports.js";
-import { type ConsumerChange, LoggedConsumerGroup, readConsumerChange } from "./consumer-group-log.js";
+import { readInt32, readInt64 } from "../../core/base/bytes.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.ts";
+import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.ts";
+import { GroupRecords } from "../../core/protocol/group-records.ts";
+import { batchBytes, isControl, isTransactional, producerId } from "../../core/protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../../core/protocol/records/control.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { SIM_COMPRESSION } from "../ports.ts";
+import { type ConsumerChange, LoggedConsumerGroup, readConsumerChange } from "./consumer-group-log.ts";
 
 /**
  * A `__consumer_offsets` record as the checkers read it: a committed offset, the generation of a

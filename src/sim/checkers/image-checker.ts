@@ -1,11 +1,11 @@
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { MetadataImage, PartitionImage, TopicImage } from "../../core/metadata/image.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import type { SimNode } from "../sim-node.js";
-import type { NodeState } from "./node-state.js";
-import type { PartitionChecker } from "./partition-checker.js";
-import type { PartitionProbe } from "./probes.js";
-import { Violation } from "./violation.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import type { MetadataImage, PartitionImage, TopicImage } from "../../core/metadata/image.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import type { SimNode } from "../sim-node.ts";
+import type { NodeState } from "./node-state.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
+import type { PartitionProbe } from "./probes.ts";
+import { Violation } from "./violation.ts";
 
 const NO_LEADER = { leader: -1, leaderEpoch: -1 };
 

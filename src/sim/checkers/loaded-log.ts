@@ -1,9 +1,9 @@
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import { checkTable } from "./compacted-log.js";
-import { readIntactBatches, readLogDirectory } from "./disk-log.js";
-import type { NodeState } from "./node-state.js";
-import type { PartitionChecker } from "./partition-checker.js";
-import type { LogProbe } from "./probes.js";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import { checkTable } from "./compacted-log.ts";
+import { readIntactBatches, readLogDirectory } from "./disk-log.ts";
+import type { NodeState } from "./node-state.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
+import type { LogProbe } from "./probes.ts";
 
 /** Compares a log that was just loaded with the checker's copy, and then updates the copy. */
 export function reconcileLoadedLog(

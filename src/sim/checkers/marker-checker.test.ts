@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { buildBatch } from "../../core/protocol/records/builder.js";
-import { markerOf } from "../../core/storage/testing/batches.js";
-import { type TransactionState, transactionRecord } from "../../core/transactions/transaction.js";
-import { SIM_CODECS } from "../ports.js";
-import type { ClusterChecker } from "./cluster-checker.js";
-import { MarkerChecker } from "./marker-checker.js";
-import type { LogProbe } from "./probes.js";
-import { Violation } from "./violation.js";
+import { TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { buildBatch } from "../../core/protocol/records/builder.ts";
+import { markerOf } from "../../core/storage/testing/batches.ts";
+import { type TransactionState, transactionRecord } from "../../core/transactions/transaction.ts";
+import { SIM_CODECS } from "../ports.ts";
+import type { ClusterChecker } from "./cluster-checker.ts";
+import { MarkerChecker } from "./marker-checker.ts";
+import type { LogProbe } from "./probes.ts";
+import { Violation } from "./violation.ts";
 
 /**
  * A checker for one transactional id, on a cluster that commits every record as soon as it is

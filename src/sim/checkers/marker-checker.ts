@@ -1,5 +1,5 @@
-import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.js";
+import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.ts";
 import {
   baseOffset,
   batchBytes,
@@ -8,16 +8,16 @@ import {
   partitionLeaderEpoch,
   producerEpoch,
   producerId,
-} from "../../core/protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../core/protocol/records/control.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { TransactionRecords } from "../../core/protocol/transaction-records.js";
-import { type TransactionFields, toTransactionFields } from "../../core/transactions/transaction.js";
-import { SIM_COMPRESSION } from "../ports.js";
-import type { ClusterChecker } from "./cluster-checker.js";
-import { type PartitionChecker, RESTORED_PREFIX } from "./partition-checker.js";
-import type { LogProbe } from "./probes.js";
-import { Violation } from "./violation.js";
+} from "../../core/protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../../core/protocol/records/control.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { TransactionRecords } from "../../core/protocol/transaction-records.ts";
+import { type TransactionFields, toTransactionFields } from "../../core/transactions/transaction.ts";
+import { SIM_COMPRESSION } from "../ports.ts";
+import type { ClusterChecker } from "./cluster-checker.ts";
+import { type PartitionChecker, RESTORED_PREFIX } from "./partition-checker.ts";
+import type { LogProbe } from "./probes.ts";
+import { Violation } from "./violation.ts";
 
 /** The position of a batch that a leader appended. */
 interface BatchPosition {

@@ -1,13 +1,13 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { VoterSet } from "../../core/raft/voters/voter-set.js";
-import { METADATA_FOLDER } from "../data-directories.js";
-import type { Inode } from "../disk/inode.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import type { SimNode } from "../sim-node.js";
-import { PartitionChecker } from "./partition-checker.js";
-import type { RaftProbe } from "./probes.js";
-import { Violation } from "./violation.js";
-import { VoterSets } from "./voter-sets.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { VoterSet } from "../../core/raft/voters/voter-set.ts";
+import { METADATA_FOLDER } from "../data-directories.ts";
+import type { Inode } from "../disk/inode.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import type { SimNode } from "../sim-node.ts";
+import { PartitionChecker } from "./partition-checker.ts";
+import type { RaftProbe } from "./probes.ts";
+import { Violation } from "./violation.ts";
+import { VoterSets } from "./voter-sets.ts";
 
 const QUORUM_STATE = `${METADATA_FOLDER}/quorum-state`;
 

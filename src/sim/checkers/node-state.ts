@@ -1,8 +1,8 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { SimNode } from "../sim-node.js";
-import type { DamageChecker } from "./damage-checker.js";
-import type { PartitionChecker } from "./partition-checker.js";
-import type { BrokerProbe, LogProbe, PartitionProbe } from "./probes.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { SimNode } from "../sim-node.ts";
+import type { DamageChecker } from "./damage-checker.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
+import type { BrokerProbe, LogProbe, PartitionProbe } from "./probes.ts";
 
 /** The last observed state of one replica on one node. */
 export interface TrackedReplica {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PartitionChecker } from "./partition-checker.js";
-import type { ShadowBatch } from "./shadow-log.js";
-import { Violation } from "./violation.js";
+import { PartitionChecker } from "./partition-checker.ts";
+import type { ShadowBatch } from "./shadow-log.ts";
+import { Violation } from "./violation.ts";
 
 const batch = (base: number, epoch: number, crc = base * 100 + epoch): ShadowBatch => ({
   bytes: 100,

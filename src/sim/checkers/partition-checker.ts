@@ -1,5 +1,5 @@
-import { isSameBatch, type ShadowBatch, ShadowLog } from "./shadow-log.js";
-import { Violation } from "./violation.js";
+import { isSameBatch, type ShadowBatch, ShadowLog } from "./shadow-log.ts";
+import { Violation } from "./violation.ts";
 
 /**
  * The contents of a batch and the position of its predecessor. Both must be the same on all

@@ -1,4 +1,4 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
 
 /** The state of a producer id in a replica's log. */
 export interface ProducerProbe {

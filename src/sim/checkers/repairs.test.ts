@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PartitionChecker } from "./partition-checker.js";
-import { checkStart } from "./repairs.js";
+import { PartitionChecker } from "./partition-checker.ts";
+import { checkStart } from "./repairs.ts";
 
 test("a damaged replica may start above the others only just after a deletion", () => {
   const checker = new PartitionChecker("t-0");

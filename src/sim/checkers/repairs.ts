@@ -1,10 +1,10 @@
-import { DIRECTORY_LOST } from "../../core/base/uuid.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { directoryOf } from "../../core/metadata/partition.js";
-import { checkTable } from "./compacted-log.js";
-import type { NodeState } from "./node-state.js";
-import type { PartitionChecker } from "./partition-checker.js";
-import type { LogProbe } from "./probes.js";
+import { DIRECTORY_LOST } from "../../core/base/uuid.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { directoryOf } from "../../core/metadata/partition.ts";
+import { checkTable } from "./compacted-log.ts";
+import type { NodeState } from "./node-state.ts";
+import type { PartitionChecker } from "./partition-checker.ts";
+import type { LogProbe } from "./probes.ts";
 
 /** Time within which followers learn of a new log start offset, in µs. An idle fetch waits for half a second. */
 const FOLLOW_START_US = 2_000_000;

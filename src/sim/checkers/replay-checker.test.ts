@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ControllerState } from "../../core/metadata/controller/state.js";
-import { MetadataDelta } from "../../core/metadata/delta.js";
-import { emptyImage, type MetadataImage } from "../../core/metadata/image.js";
-import type { SimNode } from "../sim-node.js";
-import type { ControllerProbe, LogProbe } from "./probes.js";
-import { ReplayChecker } from "./replay-checker.js";
+import { ControllerState } from "../../core/metadata/controller/state.ts";
+import { MetadataDelta } from "../../core/metadata/delta.ts";
+import { emptyImage, type MetadataImage } from "../../core/metadata/image.ts";
+import type { SimNode } from "../sim-node.ts";
+import type { ControllerProbe, LogProbe } from "./probes.ts";
+import { ReplayChecker } from "./replay-checker.ts";
 
 const nodes = [1, 2].map((id) => ({ id }) as SimNode);
 

@@ -1,8 +1,8 @@
-import { deepEqual } from "../../core/base/deep-equal.js";
-import type { MetadataImage } from "../../core/metadata/image.js";
-import type { SimNode } from "../sim-node.js";
-import type { ControllerProbe, ControllerStateProbe, LogProbe, ProducerProbe } from "./probes.js";
-import { Violation } from "./violation.js";
+import { deepEqual } from "../../core/base/deep-equal.ts";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import type { SimNode } from "../sim-node.ts";
+import type { ControllerProbe, ControllerStateProbe, LogProbe, ProducerProbe } from "./probes.ts";
+import { Violation } from "./violation.ts";
 
 /** Images are compared at offsets that are multiples of this number. */
 const COMPARISON_INTERVAL = 16;

@@ -1,11 +1,11 @@
-import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { ConfigResource, type MetadataImage } from "../../core/metadata/image.js";
-import { START_WALL_MS } from "../kernel/simulation.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import { mayBeEmptied } from "./compacted-log.js";
-import { type PartitionChecker, RESTORED_PREFIX } from "./partition-checker.js";
-import type { LogProbe } from "./probes.js";
-import type { ShadowBatch } from "./shadow-log.js";
+import { SHARE_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { ConfigResource, type MetadataImage } from "../../core/metadata/image.ts";
+import { START_WALL_MS } from "../kernel/simulation.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import { mayBeEmptied } from "./compacted-log.ts";
+import { type PartitionChecker, RESTORED_PREFIX } from "./partition-checker.ts";
+import type { LogProbe } from "./probes.ts";
+import type { ShadowBatch } from "./shadow-log.ts";
 
 /** Upper bound for the error of a good clock, plus the difference that brokers ignore, in ms. */
 const CLOCK_ERROR_MS = 2000;

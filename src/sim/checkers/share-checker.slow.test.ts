@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { productionParts } from "../broker.js";
-import { runScenario } from "../run.js";
-import { scenarioFromSeed } from "../swarm.js";
+import { productionParts } from "../broker.ts";
+import { runScenario } from "../run.ts";
+import { scenarioFromSeed } from "../swarm.ts";
 
 test("a share partition may forget its locks after an injected error in a delivery, but after no other", () => {
   const { violation, counters } = runScenario(scenarioFromSeed(370_797_715), productionParts(), { verbose: false });

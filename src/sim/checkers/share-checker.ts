@@ -1,6 +1,6 @@
-import type { CheckedCluster } from "./cluster-checker.js";
-import { tableOf } from "./compacted-log.js";
-import { Violation } from "./violation.js";
+import type { CheckedCluster } from "./cluster-checker.ts";
+import { tableOf } from "./compacted-log.ts";
+import { Violation } from "./violation.ts";
 
 /** Counts the injected errors after which a share partition loads its state again, and so forgets its locks. */
 export const LOCKS_DROPPED = "share partition dropped after an injected error";

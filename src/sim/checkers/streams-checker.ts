@@ -1,6 +1,6 @@
-import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { CheckedCluster } from "./cluster-checker.js";
-import { Violation } from "./violation.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import type { CheckedCluster } from "./cluster-checker.ts";
+import { Violation } from "./violation.ts";
 
 /** The tasks that a member runs. */
 export interface RunningTasks {

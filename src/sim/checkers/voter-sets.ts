@@ -1,9 +1,9 @@
-import { readInt32 } from "../../core/base/bytes.js";
-import type { Ports } from "../../core/ports/index.js";
-import { ControlRecordReader } from "../../core/raft/control-records.js";
-import type { VoterSet } from "../../core/raft/voters/voter-set.js";
-import { SIM_CODECS } from "../ports.js";
-import type { ShadowLog } from "./shadow-log.js";
+import { readInt32 } from "../../core/base/bytes.ts";
+import type { Ports } from "../../core/ports/index.ts";
+import { ControlRecordReader } from "../../core/raft/control-records.ts";
+import type { VoterSet } from "../../core/raft/voters/voter-set.ts";
+import { SIM_CODECS } from "../ports.ts";
+import type { ShadowLog } from "./shadow-log.ts";
 
 /** The voters at each place of the metadata log, from the records that leaders have appended. */
 export class VoterSets {

@@ -1,7 +1,7 @@
-import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { type BrokerLink, buildFetchRequest, type ClusterClient, FETCH_VERSION } from "../workload/client.js";
-import { readRecords } from "../workload/records.js";
+import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { type BrokerLink, buildFetchRequest, type ClusterClient, FETCH_VERSION } from "../workload/client.ts";
+import { readRecords } from "../workload/records.ts";
 
 export const HEARTBEAT_MS = 500;
 /** Kafka's default for `auto.commit.interval.ms`. */

@@ -1,7 +1,7 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
-import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.js";
-import type { ClusterClient } from "../workload/client.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import { buildBatch, type RecordInput } from "../../core/protocol/records/builder.ts";
+import type { ClusterClient } from "../workload/client.ts";
 
 const MAX_BATCH = 200;
 const ACK_TIMEOUT_MS = 3_000;

@@ -1,8 +1,8 @@
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import type { SimProcess } from "../kernel/process.js";
-import type { Simulation } from "../kernel/simulation.js";
-import type { BrokerLink } from "../workload/client.js";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import type { Simulation } from "../kernel/simulation.ts";
+import type { BrokerLink } from "../workload/client.ts";
 
 const TIMEOUT_MS = 10_000;
 

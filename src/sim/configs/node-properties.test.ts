@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { scenarioFromSeed } from "../swarm.js";
-import { nodePropertiesOf } from "./node-properties.js";
-import { overridesOf } from "./overrides.js";
+import { scenarioFromSeed } from "../swarm.ts";
+import { nodePropertiesOf } from "./node-properties.ts";
+import { overridesOf } from "./overrides.ts";
 
 const SCENARIOS = Array.from({ length: 500 }, (_, seed) => scenarioFromSeed(seed));
 /** The simulator has its own ids, addresses, folders, users and certificates. */

@@ -1,6 +1,6 @@
-import { brokerDefinitions } from "../../core/config/catalogue.js";
-import type { Scenario } from "../scenario.js";
-import { overridesOf, type Properties } from "./overrides.js";
+import { brokerDefinitions } from "../../core/config/catalogue.ts";
+import type { Scenario } from "../scenario.ts";
+import { overridesOf, type Properties } from "./overrides.ts";
 
 /** The configs of docs/guide/three-machines.md, apart from ids, addresses and security. */
 const GUIDE: Properties = { "default.replication.factor": "3", "min.insync.replicas": "2" };

@@ -1,9 +1,9 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import { DATA_DIRECTORIES } from "../data-directories.js";
-import { replicationOf, type Scenario } from "../scenario.js";
-import { cleanerProperties } from "../scenario-compaction.js";
-import { journalBytesOf } from "../scenario-journal.js";
-import { SHARE_PROPERTIES, STREAMS_PROPERTIES } from "./group-properties.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import { DATA_DIRECTORIES } from "../data-directories.ts";
+import { replicationOf, type Scenario } from "../scenario.ts";
+import { cleanerProperties } from "../scenario-compaction.ts";
+import { journalBytesOf } from "../scenario-journal.ts";
+import { SHARE_PROPERTIES, STREAMS_PROPERTIES } from "./group-properties.ts";
 
 export type Properties = Readonly<Record<string, string>>;
 

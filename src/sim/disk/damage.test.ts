@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../core/base/random.js";
-import { Machine } from "../kernel/machine.js";
-import { Simulation } from "../kernel/simulation.js";
-import { NO_PRODUCER, writeBatch } from "../workload/records.js";
-import { DiskDamage } from "./damage.js";
-import { SimDisk } from "./sim-disk.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { Machine } from "../kernel/machine.ts";
+import { Simulation } from "../kernel/simulation.ts";
+import { NO_PRODUCER, writeBatch } from "../workload/records.ts";
+import { DiskDamage } from "./damage.ts";
+import { SimDisk } from "./sim-disk.ts";
 
 const PATH = "/data/t-0/file";
 

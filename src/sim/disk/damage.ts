@@ -1,9 +1,9 @@
-import { readInt32, readInt64 } from "../../core/base/bytes.js";
-import type { SeededRandom } from "../../core/base/random.js";
-import { crc, isControl } from "../../core/protocol/records/batch.js";
-import { Directory, type DiskNode } from "./directory.js";
-import { Inode } from "./inode.js";
-import type { SimDisk } from "./sim-disk.js";
+import { readInt32, readInt64 } from "../../core/base/bytes.ts";
+import type { SeededRandom } from "../../core/base/random.ts";
+import { crc, isControl } from "../../core/protocol/records/batch.ts";
+import { Directory, type DiskNode } from "./directory.ts";
+import { Inode } from "./inode.ts";
+import type { SimDisk } from "./sim-disk.ts";
 
 const BATCH_HEADER_BYTES = 61;
 /** Size of the header fields that no CRC covers: base offset, length, leader epoch and magic. */

@@ -1,6 +1,6 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import { FileDirectory } from "../../core/storage/files/file-tree.js";
-import type { Inode } from "./inode.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import { FileDirectory } from "../../core/storage/files/file-tree.ts";
+import type { Inode } from "./inode.ts";
 
 export type DiskNode = Inode | Directory;
 

@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../../core/base/random.js";
+import type { SeededRandom } from "../../core/base/random.ts";
 
 /** Size of a disk sector. A power loss keeps, loses or tears each unsynced sector separately. */
 const SECTOR_BYTES = 512;

@@ -1,9 +1,9 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import { segmentFiles } from "../checkers/disk-log.js";
-import type { NodeState, TrackedReplica } from "../checkers/node-state.js";
-import type { LogProbe } from "../checkers/probes.js";
-import type { SimNode } from "../sim-node.js";
-import type { World } from "../world.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import { segmentFiles } from "../checkers/disk-log.ts";
+import type { NodeState, TrackedReplica } from "../checkers/node-state.ts";
+import type { LogProbe } from "../checkers/probes.ts";
+import type { SimNode } from "../sim-node.ts";
+import type { World } from "../world.ts";
 
 /** A log that will be lost and copied again. */
 export interface PlannedCopy {

@@ -1,9 +1,9 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import { type DiskCompletion, DiskError, type DiskReadCompletion } from "../../core/ports/index.js";
-import { EVENT_DISK, SimEvent } from "../kernel/event-queue.js";
-import type { SimProcess } from "../kernel/process.js";
-import type { SyncRange } from "./inode.js";
-import type { SimDisk, SimFile } from "./sim-disk.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import { type DiskCompletion, DiskError, type DiskReadCompletion } from "../../core/ports/index.ts";
+import { EVENT_DISK, SimEvent } from "../kernel/event-queue.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import type { SyncRange } from "./inode.ts";
+import type { SimDisk, SimFile } from "./sim-disk.ts";
 
 /** A file operation that completes in a later turn. */
 export abstract class FileOperation extends SimEvent {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Disk, DiskCompletion, DiskError } from "../../core/ports/index.js";
-import { Machine } from "../kernel/machine.js";
-import { Simulation } from "../kernel/simulation.js";
-import { SimDisk } from "./sim-disk.js";
+import type { Disk, DiskCompletion, DiskError } from "../../core/ports/index.ts";
+import { Machine } from "../kernel/machine.ts";
+import { Simulation } from "../kernel/simulation.ts";
+import { SimDisk } from "./sim-disk.ts";
 
 function createWorld(seed: number) {
   const simulation = new Simulation(seed);

@@ -1,5 +1,5 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import type { DiskSpace } from "../../core/ports/index.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import type { DiskSpace } from "../../core/ports/index.ts";
 import {
   type DirectoryEntry,
   type Disk,
@@ -8,14 +8,14 @@ import {
   type DiskFile,
   type DiskLock,
   type DiskReadCompletion,
-} from "../../core/ports/index.js";
-import { FileTree } from "../../core/storage/files/file-tree.js";
-import type { DiskOperation } from "../../core/storage/files/forwarding-disk.js";
-import type { Machine } from "../kernel/machine.js";
-import type { ProcessResource, SimProcess } from "../kernel/process.js";
-import { type Simulation, START_WALL_MS } from "../kernel/simulation.js";
-import { Directory } from "./directory.js";
-import { Inode } from "./inode.js";
+} from "../../core/ports/index.ts";
+import { FileTree } from "../../core/storage/files/file-tree.ts";
+import type { DiskOperation } from "../../core/storage/files/forwarding-disk.ts";
+import type { Machine } from "../kernel/machine.ts";
+import type { ProcessResource, SimProcess } from "../kernel/process.ts";
+import { type Simulation, START_WALL_MS } from "../kernel/simulation.ts";
+import { Directory } from "./directory.ts";
+import { Inode } from "./inode.ts";
 import {
   type FileOperation,
   ReadOperation,
@@ -23,7 +23,7 @@ import {
   SyncOperation,
   startOperation,
   WriteOperation,
-} from "./operations.js";
+} from "./operations.ts";
 
 /** The behaviour of a disk. Faults can change it at any time. */
 export interface DiskBehaviour {

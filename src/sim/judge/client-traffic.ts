@@ -1,9 +1,9 @@
-import { readInt32, readInt64 } from "../../core/base/bytes.js";
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { readRecords, transactionRoleOf } from "../workload/records.js";
-import type { Transaction } from "./final-log.js";
-import type { Judge } from "./judge.js";
+import { readInt32, readInt64 } from "../../core/base/bytes.ts";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { readRecords, transactionRoleOf } from "../workload/records.ts";
+import type { Transaction } from "./final-log.ts";
+import type { Judge } from "./judge.ts";
 
 const TOPIC_RESOURCE = 2;
 const UNCLEAN = 1;

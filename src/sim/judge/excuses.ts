@@ -1,4 +1,4 @@
-import type { Write } from "./final-log.js";
+import type { Write } from "./final-log.ts";
 
 /** Upper bound for the error of a good clock, plus the difference that brokers ignore, in ms. */
 const CLOCK_ERROR_MS = 2000;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { ClientTraffic } from "./client-traffic.js";
-import type { Transaction } from "./final-log.js";
-import { Judge, type ServedRecord } from "./judge.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { ClientTraffic } from "./client-traffic.ts";
+import type { Transaction } from "./final-log.ts";
+import { Judge, type ServedRecord } from "./judge.ts";
 
 /** Returns a judge of one partition, and a function that has the next record acknowledged. */
 function setUp(configs: Record<string, string> = {}, replicas = [1, 2, 3]) {

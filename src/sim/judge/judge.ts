@@ -1,4 +1,4 @@
-import { Violation } from "../checkers/violation.js";
+import { Violation } from "../checkers/violation.ts";
 import {
   type Circumstances,
   type Excuse,
@@ -13,7 +13,7 @@ import {
   type SeenPartition,
   type SeenTopic,
   type SentRecord,
-} from "./excuses.js";
+} from "./excuses.ts";
 import {
   checkCompleteness,
   checkRecords,
@@ -21,7 +21,7 @@ import {
   type LogAnomaly,
   type LogRecord,
   type Transaction,
-} from "./final-log.js";
+} from "./final-log.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** A slower request may have been forwarded twice, and its first copy may take effect at any later time. */

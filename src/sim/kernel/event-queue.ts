@@ -1,4 +1,4 @@
-import type { SimProcess } from "./process.js";
+import type { SimProcess } from "./process.ts";
 
 /**
  * An event at a point in virtual time. It belongs to a process, or to the world if `process` is

@@ -1,4 +1,4 @@
-import type { SkippedTime } from "../../core/base/skipped-time.js";
+import type { SkippedTime } from "../../core/base/skipped-time.ts";
 
 /** A simulated computer. Its address, clocks and disk outlive its processes. */
 export class Machine {

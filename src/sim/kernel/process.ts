@@ -1,6 +1,6 @@
-import type { TurnTask } from "../../core/ports/index.js";
-import type { SimEvent } from "./event-queue.js";
-import type { Machine } from "./machine.js";
+import type { TurnTask } from "../../core/ports/index.ts";
+import type { SimEvent } from "./event-queue.ts";
+import type { Machine } from "./machine.ts";
 
 /**
  * One run of a program on a machine. When the process dies, its events are discarded. While it is

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Machine } from "./machine.js";
-import { Simulation } from "./simulation.js";
-import { SimClock, SimLoop, SimTimers } from "./time.js";
+import { Machine } from "./machine.ts";
+import { Simulation } from "./simulation.ts";
+import { SimClock, SimLoop, SimTimers } from "./time.ts";
 
 function startProgram(seed: number) {
   const simulation = new Simulation(seed);

@@ -1,9 +1,9 @@
-import { SeededRandom } from "../../core/base/random.js";
-import { LONG_STALL_MS } from "../../core/ports/index.js";
-import { EVENT_TURN, EVENT_WORLD, type EventKind, EventQueue, SimEvent } from "./event-queue.js";
-import type { Machine } from "./machine.js";
-import { SimProcess } from "./process.js";
-import { TraceHash } from "./trace.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { LONG_STALL_MS } from "../../core/ports/index.ts";
+import { EVENT_TURN, EVENT_WORLD, type EventKind, EventQueue, SimEvent } from "./event-queue.ts";
+import type { Machine } from "./machine.ts";
+import { SimProcess } from "./process.ts";
+import { TraceHash } from "./trace.ts";
 
 /** Observes a simulation between the turns of its processes. */
 export interface SimulationObserver {

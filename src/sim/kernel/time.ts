@@ -1,7 +1,7 @@
-import type { Clock, Loop, Timer, Timers, TimerTask, TurnTask } from "../../core/ports/index.js";
-import { EVENT_TIMER, SimEvent } from "./event-queue.js";
-import type { SimProcess } from "./process.js";
-import { type Simulation, START_WALL_MS, TurnEvent } from "./simulation.js";
+import type { Clock, Loop, Timer, Timers, TimerTask, TurnTask } from "../../core/ports/index.ts";
+import { EVENT_TIMER, SimEvent } from "./event-queue.ts";
+import type { SimProcess } from "./process.ts";
+import { type Simulation, START_WALL_MS, TurnEvent } from "./simulation.ts";
 
 /** The clocks of a process, which run at the speed of its machine. */
 export class SimClock implements Clock {

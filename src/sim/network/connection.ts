@@ -1,10 +1,10 @@
-import { type Connection, type ConnectionHandler, NetworkError } from "../../core/ports/index.js";
-import { EVENT_CONNECTION, EVENT_DATA, type EventKind, SimEvent } from "../kernel/event-queue.js";
-import type { Machine } from "../kernel/machine.js";
-import type { ProcessResource, SimProcess } from "../kernel/process.js";
-import { CallbackEvent } from "../kernel/simulation.js";
-import type { KeptRequest } from "./lateness.js";
-import type { FirewallRule, SimNetwork } from "./sim-network.js";
+import { type Connection, type ConnectionHandler, NetworkError } from "../../core/ports/index.ts";
+import { EVENT_CONNECTION, EVENT_DATA, type EventKind, SimEvent } from "../kernel/event-queue.ts";
+import type { Machine } from "../kernel/machine.ts";
+import type { ProcessResource, SimProcess } from "../kernel/process.ts";
+import { CallbackEvent } from "../kernel/simulation.ts";
+import type { KeptRequest } from "./lateness.ts";
+import type { FirewallRule, SimNetwork } from "./sim-network.ts";
 
 /** Size of the pieces in which data arrives over a narrow path. */
 const PIECE_BYTES = 16 * 1024;

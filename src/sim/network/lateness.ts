@@ -1,6 +1,6 @@
-import { readInt16 } from "../../core/base/bytes.js";
-import type { SeededRandom } from "../../core/base/random.js";
-import type { Machine } from "../kernel/machine.js";
+import { readInt16 } from "../../core/base/bytes.ts";
+import type { SeededRandom } from "../../core/base/random.ts";
+import type { Machine } from "../kernel/machine.ts";
 
 /** The timing of TCP, which differs between kernels and their settings. All times are in µs. */
 export interface TcpTimes {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes } from "../../core/base/bytes.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { encodeRequest } from "../../core/protocol/frames.js";
-import { isHarmless } from "./moved-addresses.js";
+import { concatBytes } from "../../core/base/bytes.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { encodeRequest } from "../../core/protocol/frames.ts";
+import { isHarmless } from "./moved-addresses.ts";
 
 function vote(voterId: number, replicaId: number): Uint8Array {
   const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0, replicaId }] }];

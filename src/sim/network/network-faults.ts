@@ -1,10 +1,10 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import { Apis, apiByKey } from "../../core/protocol/apis.js";
-import type { SimCluster } from "../cluster.js";
-import type { Machine } from "../kernel/machine.js";
-import type { FaultKind } from "../scenario.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import { drawDelayUs, type RequestTrap } from "./lateness.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import { Apis, apiByKey } from "../../core/protocol/apis.ts";
+import type { SimCluster } from "../cluster.ts";
+import type { Machine } from "../kernel/machine.ts";
+import type { FaultKind } from "../scenario.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import { drawDelayUs, type RequestTrap } from "./lateness.ts";
 
 type Link = readonly [from: Machine, to: Machine];
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import type { Connection, ConnectionHandler, ListenHandler, NetworkError } from "../../core/ports/index.js";
-import { Machine } from "../kernel/machine.js";
-import type { SimProcess } from "../kernel/process.js";
-import { Simulation } from "../kernel/simulation.js";
-import { SimNetwork } from "./sim-network.js";
-import { TlsNetwork } from "./tls-network.js";
+import { nodeConfigOf } from "../../core/config/node-config-from.ts";
+import type { Connection, ConnectionHandler, ListenHandler, NetworkError } from "../../core/ports/index.ts";
+import { Machine } from "../kernel/machine.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import { Simulation } from "../kernel/simulation.ts";
+import { SimNetwork } from "./sim-network.ts";
+import { TlsNetwork } from "./tls-network.ts";
 
 class RecordingHandler implements ConnectionHandler, ListenHandler {
   readonly received: number[] = [];

@@ -1,5 +1,5 @@
-import { assert } from "../../core/base/assert.js";
-import type { SeededRandom } from "../../core/base/random.js";
+import { assert } from "../../core/base/assert.ts";
+import type { SeededRandom } from "../../core/base/random.ts";
 import {
   type Connection,
   type ConnectionHandler,
@@ -7,12 +7,12 @@ import {
   type Network,
   NetworkError,
   type NetworkListener,
-} from "../../core/ports/index.js";
-import type { Machine } from "../kernel/machine.js";
-import type { ProcessResource, SimProcess } from "../kernel/process.js";
-import type { Simulation } from "../kernel/simulation.js";
-import { ConnectionAttempt, ConnectionEvent, type EndpointPair } from "./connection.js";
-import { Lateness } from "./lateness.js";
+} from "../../core/ports/index.ts";
+import type { Machine } from "../kernel/machine.ts";
+import type { ProcessResource, SimProcess } from "../kernel/process.ts";
+import type { Simulation } from "../kernel/simulation.ts";
+import { ConnectionAttempt, ConnectionEvent, type EndpointPair } from "./connection.ts";
+import { Lateness } from "./lateness.ts";
 
 /** Behaviour of the simulated network. */
 export interface NetworkBehaviour {

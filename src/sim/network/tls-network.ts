@@ -1,6 +1,6 @@
-import type { NodeConfig } from "../../core/config/node-config.js";
-import { tlsListenersOf } from "../../core/config/security/login-settings.js";
-import type { Connection, ConnectionHandler, ListenHandler, Network, NetworkListener } from "../../core/ports/index.js";
+import type { NodeConfig } from "../../core/config/node-config.ts";
+import { tlsListenersOf } from "../../core/config/security/login-settings.ts";
+import type { Connection, ConnectionHandler, ListenHandler, Network, NetworkListener } from "../../core/ports/index.ts";
 
 /** A node's network. It encrypts nothing, but throws like the real one if the node has no TLS context of a name. */
 export class TlsNetwork implements Network {

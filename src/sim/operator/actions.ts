@@ -1,12 +1,12 @@
-import type { Task } from "../../core/base/tasks.js";
-import { DELETE } from "../../core/metadata/controller/configs.js";
-import { ConfigResource, type PartitionImage } from "../../core/metadata/image.js";
-import { isReassigning } from "../../core/metadata/partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { mayLowerMinimum } from "../promise/fault-model.js";
-import type { OperatorAction, TopicPlan } from "../scenario.js";
-import { call, isAccepted, type Operator, TIMEOUT_MS } from "./requests.js";
-import { changeVoters } from "./voters.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { DELETE } from "../../core/metadata/controller/configs.ts";
+import { ConfigResource, type PartitionImage } from "../../core/metadata/image.ts";
+import { isReassigning } from "../../core/metadata/partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { mayLowerMinimum } from "../promise/fault-model.ts";
+import type { OperatorAction, TopicPlan } from "../scenario.ts";
+import { call, isAccepted, type Operator, TIMEOUT_MS } from "./requests.ts";
+import { changeVoters } from "./voters.ts";
 
 export const MIN_ISR = "min.insync.replicas";
 

@@ -1,5 +1,5 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import type { Fault, Scenario } from "../scenario.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import type { Fault, Scenario } from "../scenario.ts";
 
 /** Returns the scenario with a quorum that begins with node 1 alone, and with bad disks for its voters. */
 export function withGrowth(scenario: Scenario, random: SeededRandom): Scenario {

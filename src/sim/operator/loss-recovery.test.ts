@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { waitsForChoice } from "./loss-recovery.js";
+import { waitsForChoice } from "./loss-recovery.ts";
 
 const PARTITION = { replicas: [1, 2, 3], isr: [] as number[], elr: [] as number[], lastKnownElr: [2] };
 

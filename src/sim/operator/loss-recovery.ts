@@ -1,7 +1,7 @@
-import type { PartitionImage } from "../../core/metadata/image.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import type { ClusterClient } from "../workload/client.js";
+import type { PartitionImage } from "../../core/metadata/image.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import type { ClusterClient } from "../workload/client.ts";
 
 const INTERVAL_MS = 500;
 const UNCLEAN = 1;

@@ -1,10 +1,10 @@
-import { type Task, TaskRunner } from "../../core/base/tasks.js";
-import { ConfigResource } from "../../core/metadata/image.js";
-import { acksAfterSync, type CheckedCluster } from "../checkers/cluster-checker.js";
-import { type OperatorPlan, replicationOf } from "../scenario.js";
-import { ACTIONS, MIN_ISR, type Subject, setConfig } from "./actions.js";
-import { newOperator, type Operator } from "./requests.js";
-import { makeQuorumDynamic } from "./voters.js";
+import { type Task, TaskRunner } from "../../core/base/tasks.ts";
+import { ConfigResource } from "../../core/metadata/image.ts";
+import { acksAfterSync, type CheckedCluster } from "../checkers/cluster-checker.ts";
+import { type OperatorPlan, replicationOf } from "../scenario.ts";
+import { ACTIONS, MIN_ISR, type Subject, setConfig } from "./actions.ts";
+import { newOperator, type Operator } from "./requests.ts";
+import { makeQuorumDynamic } from "./voters.ts";
 
 const PAUSE_MS = 250;
 /** Time after a change to `fsync` by which earlier fetches have been answered, and their records written back, in ms. */

@@ -1,5 +1,5 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import type { Fault, OperatorAction, Scenario } from "../scenario.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import type { Fault, OperatorAction, Scenario } from "../scenario.ts";
 
 const ALL_ACTIONS: readonly OperatorAction[] = [
   "set the minimum ISR of a topic",

@@ -1,11 +1,11 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import type { Task } from "../../core/base/tasks.js";
-import type { Api, RequestOf, ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import type { SimProcess } from "../kernel/process.js";
-import { clientFor } from "../workload/client.js";
-import { TaskClient } from "../workload/task-client.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import type { Task } from "../../core/base/tasks.ts";
+import type { Api, RequestOf, ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import { clientFor } from "../workload/client.ts";
+import { TaskClient } from "../workload/task-client.ts";
 
 export const TIMEOUT_MS = 1500;
 

@@ -1,11 +1,11 @@
-import { type Task, TaskRunner } from "../../core/base/tasks.js";
-import type { Uuid } from "../../core/base/uuid.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { CLUSTER_ID, CONTROLLER_PORT } from "../broker-program.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { mayChangeVoter } from "../promise/fault-model.js";
-import { call, isAccepted, newOperator, type Operator, TIMEOUT_MS } from "./requests.js";
+import { type Task, TaskRunner } from "../../core/base/tasks.ts";
+import type { Uuid } from "../../core/base/uuid.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { CLUSTER_ID, CONTROLLER_PORT } from "../broker-program.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { mayChangeVoter } from "../promise/fault-model.ts";
+import { call, isAccepted, newOperator, type Operator, TIMEOUT_MS } from "./requests.ts";
 
 const PAUSE_MS = 250;
 /** Responses after which a change has either happened or never will. */

@@ -1,10 +1,10 @@
-import { CompactedCopy } from "../../core/replication/fetcher/compacted-copy.js";
-import { Partition } from "../../core/replication/partition.js";
-import { CleanedTransactions } from "../../core/storage/compaction/cleaned-transactions.js";
-import { ALL_RELEASED, NOTHING_RELEASED } from "../../core/storage/compaction/tombstone-waits.js";
-import { LEDGER } from "../workload/ledger.js";
-import { again, fault } from "./focus.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import { CompactedCopy } from "../../core/replication/fetcher/compacted-copy.ts";
+import { Partition } from "../../core/replication/partition.ts";
+import { CleanedTransactions } from "../../core/storage/compaction/cleaned-transactions.ts";
+import { ALL_RELEASED, NOTHING_RELEASED } from "../../core/storage/compaction/tombstone-waits.ts";
+import { LEDGER } from "../workload/ledger.ts";
+import { again, fault } from "./focus.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
 
 /** With this bug, a key loses its committed value to one that was never committed. */
 export const ABORTED_RECORD_REPLACES: PlantedBug = {

@@ -1,12 +1,12 @@
-import { ConsumerGroups } from "../../core/groups/consumer/consumer-groups.js";
-import { ConsumerGroup } from "../../core/groups/consumer/group.js";
-import { ConsumerHeartbeats } from "../../core/groups/consumer/heartbeat.js";
-import { GroupPlan } from "../../core/groups/consumer/plan.js";
-import { ConsumerTimeouts } from "../../core/groups/consumer/timeouts.js";
-import { GroupCoordinator } from "../../core/groups/group-coordinator.js";
-import { NO_PARTITIONS, type Partitions } from "../../core/groups/modern/partitions.js";
-import type { Scenario } from "../scenario.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import { ConsumerGroups } from "../../core/groups/consumer/consumer-groups.ts";
+import { ConsumerGroup } from "../../core/groups/consumer/group.ts";
+import { ConsumerHeartbeats } from "../../core/groups/consumer/heartbeat.ts";
+import { GroupPlan } from "../../core/groups/consumer/plan.ts";
+import { ConsumerTimeouts } from "../../core/groups/consumer/timeouts.ts";
+import { GroupCoordinator } from "../../core/groups/group-coordinator.ts";
+import { NO_PARTITIONS, type Partitions } from "../../core/groups/modern/partitions.ts";
+import type { Scenario } from "../scenario.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
 
 export const REVOCATION_NOT_AWAITED: PlantedBug = {
   name: "revocation-not-awaited",

@@ -1,5 +1,5 @@
-import type { Scenario } from "../scenario.js";
-import { fault, repeated } from "./focus.js";
+import type { Scenario } from "../scenario.ts";
+import { fault, repeated } from "./focus.ts";
 
 const PRODUCERS = ["x0", "x1", "x2"];
 const TAKEOVERS = 60;

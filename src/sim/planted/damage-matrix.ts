@@ -1,14 +1,14 @@
-import { ClockVerdict } from "../../core/metadata/controller/broker-clocks.js";
-import { ReplicaEvidence } from "../../core/metadata/controller/replica-evidence.js";
-import type { VoterMemory } from "../../core/raft/raft-options.js";
-import { Standing } from "../../core/raft/standing.js";
-import { ClockCheck } from "../../core/server/broker/clock-check.js";
-import { LogDirectory } from "../../core/storage/directories/log-directory.js";
-import { IndexFile } from "../../core/storage/indexes/index-file.js";
-import { StorageError } from "../../core/storage/storage-error.js";
-import { createMissingLogsEmpty, truncateAtHoles } from "./damage.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
-import { plantOwnRetention } from "./retention.js";
+import { ClockVerdict } from "../../core/metadata/controller/broker-clocks.ts";
+import { ReplicaEvidence } from "../../core/metadata/controller/replica-evidence.ts";
+import type { VoterMemory } from "../../core/raft/raft-options.ts";
+import { Standing } from "../../core/raft/standing.ts";
+import { ClockCheck } from "../../core/server/broker/clock-check.ts";
+import { LogDirectory } from "../../core/storage/directories/log-directory.ts";
+import { IndexFile } from "../../core/storage/indexes/index-file.ts";
+import { StorageError } from "../../core/storage/storage-error.ts";
+import { createMissingLogsEmpty, truncateAtHoles } from "./damage.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
+import { plantOwnRetention } from "./retention.ts";
 
 /** A planted bug that needs a situation which only the tests' damage matrix creates. */
 export interface MatrixBug extends Pick<PlantedBug, "name" | "what" | "plant"> {

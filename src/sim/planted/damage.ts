@@ -1,14 +1,14 @@
-import { Standing } from "../../core/raft/standing.js";
-import { BatchPlacement } from "../../core/storage/batch-placement.js";
-import { LogHoles } from "../../core/storage/damage/log-holes.js";
-import type { LogHole } from "../../core/storage/holes.js";
-import { ListedSegments } from "../../core/storage/loading/listed-segments.js";
-import { Log } from "../../core/storage/log.js";
-import { LogManager } from "../../core/storage/log-manager.js";
-import { Truncation } from "../../core/storage/log-truncation.js";
-import type { ChosenDamage } from "../random-damage.js";
-import { type Focus, fault, only } from "./focus.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import { Standing } from "../../core/raft/standing.ts";
+import { BatchPlacement } from "../../core/storage/batch-placement.ts";
+import { LogHoles } from "../../core/storage/damage/log-holes.ts";
+import type { LogHole } from "../../core/storage/holes.ts";
+import { ListedSegments } from "../../core/storage/loading/listed-segments.ts";
+import { Log } from "../../core/storage/log.ts";
+import { LogManager } from "../../core/storage/log-manager.ts";
+import { Truncation } from "../../core/storage/log-truncation.ts";
+import type { ChosenDamage } from "../random-damage.ts";
+import { type Focus, fault, only } from "./focus.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
 
 const FIRST_SEGMENT = "/t0-0/0{20}\\.log$";
 const LATER_SEGMENT = "/t0-0/0+[1-9]\\d?\\.log$";

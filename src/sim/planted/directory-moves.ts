@@ -1,8 +1,8 @@
-import type { Task } from "../../core/base/tasks.js";
-import { FutureLog, type Pace } from "../../core/storage/moves/future-log.js";
-import { withDirectoryMoves } from "../workload/directory-moves.js";
-import { again, fault } from "./focus.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { FutureLog, type Pace } from "../../core/storage/moves/future-log.ts";
+import { withDirectoryMoves } from "../workload/directory-moves.ts";
+import { again, fault } from "./focus.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 export const SWITCH_BEFORE_SYNC: PlantedBug = {
   name: "switch-before-sync",

@@ -1,11 +1,11 @@
-import { Controller } from "../../core/metadata/controller/controller.js";
-import { effectiveMinIsr } from "../../core/metadata/controller/elections.js";
-import { mostCompleteLeader } from "../../core/metadata/controller/evidence-election.js";
-import type { HandlerScope } from "../../core/metadata/controller/handler.js";
-import { changePartition } from "../../core/metadata/controller/partition-change.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { again, fault } from "./focus.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import { Controller } from "../../core/metadata/controller/controller.ts";
+import { effectiveMinIsr } from "../../core/metadata/controller/elections.ts";
+import { mostCompleteLeader } from "../../core/metadata/controller/evidence-election.ts";
+import type { HandlerScope } from "../../core/metadata/controller/handler.ts";
+import { changePartition } from "../../core/metadata/controller/partition-change.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
+import { again, fault } from "./focus.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
 
 /** With this bug, raising the minimum to three makes any one of three replicas seem to have all committed records. */
 export const MIN_ISR_ELECTS_STALE_REPLICA: PlantedBug = {

@@ -1,4 +1,4 @@
-import type { Fault, Scenario } from "../scenario.js";
+import type { Fault, Scenario } from "../scenario.ts";
 
 /** Changes a scenario so that the conditions of a rare bug occur often. */
 export type Focus = (scenario: Scenario) => Scenario;

@@ -1,8 +1,8 @@
-import { ShardLoader } from "../../core/coordinator/shard-loader.js";
-import { ClassicGroup } from "../../core/groups/classic/group.js";
-import type { CommitRequest } from "../../core/groups/group-request.js";
-import { GroupShard } from "../../core/groups/group-shard.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import { ShardLoader } from "../../core/coordinator/shard-loader.ts";
+import { ClassicGroup } from "../../core/groups/classic/group.ts";
+import type { CommitRequest } from "../../core/groups/group-request.ts";
+import { GroupShard } from "../../core/groups/group-shard.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 export const OLD_GENERATION_COMMITS: PlantedBug = {
   name: "old-generation-commits",

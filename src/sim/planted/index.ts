@@ -1,4 +1,4 @@
-import { ABORTED_RECORD_REPLACES, REPLICAS_FORGET_ALONE } from "./compaction.js";
+import { ABORTED_RECORD_REPLACES, REPLICAS_FORGET_ALONE } from "./compaction.ts";
 import {
   EPOCH_WITHOUT_TARGETS,
   HEARTBEAT_ANSWERED_EARLY,
@@ -6,7 +6,7 @@ import {
   REVOCATION_NOT_AWAITED,
   SESSIONS_LOST_AT_LOAD,
   UNLISTED_TAKEN_FOR_NONE,
-} from "./consumer-groups.js";
+} from "./consumer-groups.ts";
 import {
   BATCH_HEADER_TRUSTED,
   EMPTY_VOTER_VOTES,
@@ -15,12 +15,12 @@ import {
   MISSING_FIRST_SEGMENT_ACCEPTED,
   MISSING_LOG_CREATED_EMPTY,
   SHORT_VOTER_VOTES,
-} from "./damage.js";
-import { SWITCH_BEFORE_SYNC, SWITCH_WITHOUT_LAST_RECORDS } from "./directory-moves.js";
-import { MIN_ISR_ELECTS_STALE_REPLICA } from "./elections.js";
-import { BATCH_SKIPPED_AT_LOAD, OLD_GENERATION_COMMITS } from "./groups.js";
-import type { PlantedBug } from "./plant.js";
-import { OWN_VOTERS_TRUSTED, PEER_NOT_IDENTIFIED, VOTE_BEFORE_FSYNC } from "./raft.js";
+} from "./damage.ts";
+import { SWITCH_BEFORE_SYNC, SWITCH_WITHOUT_LAST_RECORDS } from "./directory-moves.ts";
+import { MIN_ISR_ELECTS_STALE_REPLICA } from "./elections.ts";
+import { BATCH_SKIPPED_AT_LOAD, OLD_GENERATION_COMMITS } from "./groups.ts";
+import type { PlantedBug } from "./plant.ts";
+import { OWN_VOTERS_TRUSTED, PEER_NOT_IDENTIFIED, VOTE_BEFORE_FSYNC } from "./raft.ts";
 import {
   ACK_BEFORE_HIGH_WATERMARK,
   COMMIT_ERROR_CONTAINED,
@@ -33,16 +33,16 @@ import {
   REPORT_BEYOND_FLUSH,
   TRUNCATE_TO_HIGH_WATERMARK,
   WATERMARK_BEFORE_TRUNCATION,
-} from "./replication.js";
-import { EPOCHS_FALL_IN_A_RESTORE, RESTORED_ISR_IGNORED } from "./restore.js";
-import { FULL_DISK_MOVES_START, OUTDATED_CONFIG_DELETES, OWN_CONFIG_DELETES } from "./retention.js";
+} from "./replication.ts";
+import { EPOCHS_FALL_IN_A_RESTORE, RESTORED_ISR_IGNORED } from "./restore.ts";
+import { FULL_DISK_MOVES_START, OUTDATED_CONFIG_DELETES, OWN_CONFIG_DELETES } from "./retention.ts";
 import {
   ACKNOWLEDGED_BEFORE_STORED,
   GAP_SKIPPED_AFTER_RELOAD,
   ONLY_START_OFFSET_STORED,
   RENEWED_LOCK_NEVER_ENDS,
   SESSION_END_RELEASES_ALL,
-} from "./share-groups.js";
+} from "./share-groups.ts";
 import {
   BOOT_ID_TRUSTED,
   COMMIT_OUT_OF_ORDER,
@@ -52,8 +52,8 @@ import {
   MEMORY_RELEASED_EARLY,
   PRODUCER_STATE_LOST,
   TRUNCATED_AT_BAD_CRC,
-} from "./storage.js";
-import { DEAD_THREAD_KEEPS_TASKS, NULL_TASKS_CONFIRM, TASK_NOT_RELEASED } from "./streams-groups.js";
+} from "./storage.ts";
+import { DEAD_THREAD_KEEPS_TASKS, NULL_TASKS_CONFIRM, TASK_NOT_RELEASED } from "./streams-groups.ts";
 import {
   ABORTS_OF_ONE_SEGMENT,
   COPIES_COUNTED_TWICE,
@@ -61,8 +61,8 @@ import {
   REMOTE_SNAPSHOT_SKIPPED,
   STARTED_COPY_COUNTS,
   STORE_IGNORED_IN_ELECTION,
-} from "./tiers.js";
-import { SKIPPED_TIME_AGES_NEW_RECORDS } from "./time.js";
+} from "./tiers.ts";
+import { SKIPPED_TIME_AGES_NEW_RECORDS } from "./time.ts";
 import {
   ABORTED_NOT_REPORTED,
   ABORTED_OFFSETS_APPLIED,
@@ -72,9 +72,9 @@ import {
   MARKERS_BEFORE_DECISION,
   NO_LEADER_TAKEN_FOR_DELETED,
   TIMEOUT_KEEPS_EPOCH,
-} from "./transactions.js";
+} from "./transactions.ts";
 
-export type { PlantedBug } from "./plant.js";
+export type { PlantedBug } from "./plant.ts";
 
 /**
  * All planted bugs, in the order in which `sim` lists them. The simulator must find each of them.

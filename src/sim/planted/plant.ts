@@ -1,4 +1,4 @@
-import { type Scenario, scenarioWithoutMoves } from "../scenario.js";
+import { type Scenario, scenarioWithoutMoves } from "../scenario.ts";
 
 /**
  * A known bug that can be planted in the production code at run time, without any hooks in that

@@ -1,10 +1,10 @@
-import { PeerLink, type PeerLinkOptions } from "../../core/client/peer-link.js";
-import type { WrongPeer } from "../../core/ports/index.js";
-import { ElectionStore } from "../../core/raft/election/election-store.js";
-import { Quorum } from "../../core/raft/quorum.js";
-import { CallerCheck } from "../../core/raft/voters/caller-check.js";
-import { scenarioFromSeed } from "../swarm.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import { PeerLink, type PeerLinkOptions } from "../../core/client/peer-link.ts";
+import type { WrongPeer } from "../../core/ports/index.ts";
+import { ElectionStore } from "../../core/raft/election/election-store.ts";
+import { Quorum } from "../../core/raft/quorum.ts";
+import { CallerCheck } from "../../core/raft/voters/caller-check.ts";
+import { scenarioFromSeed } from "../swarm.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
 
 /**
  * With this bug, a vote is sent before it is on disk. After a power loss, the voter may vote again

@@ -1,15 +1,15 @@
-import { FetchedPartitions } from "../../core/replication/fetcher/fetched-partitions.js";
-import type { PartitionFetchState } from "../../core/replication/fetcher/partition-fetch-state.js";
-import { ReplicaFetcher } from "../../core/replication/fetcher/replica-fetcher.js";
-import { AppendPart } from "../../core/replication/operations/append-operation.js";
-import { FetchOperation } from "../../core/replication/operations/fetch-operation.js";
-import { FetchPart } from "../../core/replication/operations/fetch-part.js";
-import { Partition } from "../../core/replication/partition.js";
-import { type EpochEndOffset, LeaderEpochs } from "../../core/storage/leader-epochs.js";
-import type { Log } from "../../core/storage/log.js";
-import { PLACE_NAMES } from "../injected-errors.js";
-import { again, fault, isolatedLeaders } from "./focus.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import { FetchedPartitions } from "../../core/replication/fetcher/fetched-partitions.ts";
+import type { PartitionFetchState } from "../../core/replication/fetcher/partition-fetch-state.ts";
+import { ReplicaFetcher } from "../../core/replication/fetcher/replica-fetcher.ts";
+import { AppendPart } from "../../core/replication/operations/append-operation.ts";
+import { FetchOperation } from "../../core/replication/operations/fetch-operation.ts";
+import { FetchPart } from "../../core/replication/operations/fetch-part.ts";
+import { Partition } from "../../core/replication/partition.ts";
+import { type EpochEndOffset, LeaderEpochs } from "../../core/storage/leader-epochs.ts";
+import type { Log } from "../../core/storage/log.ts";
+import { PLACE_NAMES } from "../injected-errors.ts";
+import { again, fault, isolatedLeaders } from "./focus.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
 
 /**
  * With this bug, a producer with acks=all gets its response as soon as the leader has appended the

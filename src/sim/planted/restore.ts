@@ -1,8 +1,8 @@
-import type { MetadataImage } from "../../core/metadata/image.js";
-import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
-import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { type Fault, withRestore } from "../scenario.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import type { MetadataImage } from "../../core/metadata/image.ts";
+import { MetadataFloors } from "../../core/metadata/restored-metadata.ts";
+import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
+import { type Fault, withRestore } from "../scenario.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 /** Returns a fault that crashes a partition leader. `choice` selects the partition. */
 function leaderCrash(atMs: number, choice: number): Fault {

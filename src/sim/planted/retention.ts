@@ -1,11 +1,11 @@
-import type { Ports } from "../../core/ports/index.js";
-import { RetentionAgreement } from "../../core/server/broker/retention-agreement.js";
-import { ownRetention, type RetainedLog } from "../../core/storage/deletion/retention-limits.js";
-import { RoomMaker } from "../../core/storage/directories/free-space.js";
-import type { ListedLog } from "../../core/storage/inventory/inventory.js";
-import type { Fault, Scenario } from "../scenario.js";
-import { fault, only } from "./focus.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import type { Ports } from "../../core/ports/index.ts";
+import { RetentionAgreement } from "../../core/server/broker/retention-agreement.ts";
+import { ownRetention, type RetainedLog } from "../../core/storage/deletion/retention-limits.ts";
+import { RoomMaker } from "../../core/storage/directories/free-space.ts";
+import type { ListedLog } from "../../core/storage/inventory/inventory.ts";
+import type { Fault, Scenario } from "../scenario.ts";
+import { fault, only } from "./focus.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 function withExpiry(...faults: Fault[]): (scenario: Scenario) => Scenario {
   return (scenario) => ({ ...only(...faults)(scenario), hasRetention: true, segmentBytes: 2048 });

@@ -1,11 +1,11 @@
-import { InFlightRecords } from "../../core/shares/in-flight-records.js";
-import { SharePartition } from "../../core/shares/share-partition.js";
-import { ShareShard } from "../../core/shares/share-shard.js";
-import { DeliveryState } from "../../core/shares/state-batches.js";
-import type { StateOperation } from "../../core/shares/state-operations.js";
-import type { Fault, MemberFault } from "../scenario.js";
-import { again, type Focus, fault } from "./focus.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import { InFlightRecords } from "../../core/shares/in-flight-records.ts";
+import { SharePartition } from "../../core/shares/share-partition.ts";
+import { ShareShard } from "../../core/shares/share-shard.ts";
+import { DeliveryState } from "../../core/shares/state-batches.ts";
+import type { StateOperation } from "../../core/shares/state-operations.ts";
+import type { Fault, MemberFault } from "../scenario.ts";
+import { again, type Focus, fault } from "./focus.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 /** Returns a focus with three members on one partition, and the faults of `round` every four seconds. */
 function sharedWith(round: (atMs: number, index: number) => Fault[], faults: readonly MemberFault[] = []): Focus {

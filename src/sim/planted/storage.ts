@@ -1,18 +1,18 @@
-import type { DiskError, Ports } from "../../core/ports/index.js";
-import { LogDirectory } from "../../core/storage/directories/log-directory.js";
-import { readText } from "../../core/storage/directories/meta-properties.js";
-import { Journal } from "../../core/storage/journal/journal.js";
-import { RunningCommits } from "../../core/storage/journal/running-commits.js";
-import type { LoadOptions } from "../../core/storage/loading/load-plan.js";
-import { LogLoader } from "../../core/storage/loading/log-loader.js";
-import { Log } from "../../core/storage/log.js";
-import type { LogDamage } from "../../core/storage/log-listener.js";
-import { LogSyncer } from "../../core/storage/log-syncer.js";
-import { MemoryTail } from "../../core/storage/memory-tail.js";
-import { ProducerState } from "../../core/storage/producers/producer-state.js";
-import { truncateAtHoles } from "./damage.js";
-import { again, fault } from "./focus.js";
-import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
+import type { DiskError, Ports } from "../../core/ports/index.ts";
+import { LogDirectory } from "../../core/storage/directories/log-directory.ts";
+import { readText } from "../../core/storage/directories/meta-properties.ts";
+import { Journal } from "../../core/storage/journal/journal.ts";
+import { RunningCommits } from "../../core/storage/journal/running-commits.ts";
+import type { LoadOptions } from "../../core/storage/loading/load-plan.ts";
+import { LogLoader } from "../../core/storage/loading/log-loader.ts";
+import { Log } from "../../core/storage/log.ts";
+import type { LogDamage } from "../../core/storage/log-listener.ts";
+import { LogSyncer } from "../../core/storage/log-syncer.ts";
+import { MemoryTail } from "../../core/storage/memory-tail.ts";
+import { ProducerState } from "../../core/storage/producers/producer-state.ts";
+import { truncateAtHoles } from "./damage.ts";
+import { again, fault } from "./focus.ts";
+import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.ts";
 
 /**
  * With this bug, a follower appends replicated batches without updating its producer state. After a

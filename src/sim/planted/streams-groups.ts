@@ -1,9 +1,9 @@
-import { StreamsGroup } from "../../core/groups/streams/group.js";
-import { StreamsGroups } from "../../core/groups/streams/streams-groups.js";
-import type { StreamsGroupHeartbeatRequest } from "../../core/protocol/messages/88-streams-group-heartbeat.js";
-import type { MemberFault } from "../scenario.js";
-import { again, type Focus, fault } from "./focus.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import { StreamsGroup } from "../../core/groups/streams/group.ts";
+import { StreamsGroups } from "../../core/groups/streams/streams-groups.ts";
+import type { StreamsGroupHeartbeatRequest } from "../../core/protocol/messages/88-streams-group-heartbeat.ts";
+import type { MemberFault } from "../scenario.ts";
+import { again, type Focus, fault } from "./focus.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 /** Returns the same fault of the first member at every multiple of `everyMs`. */
 function repeatedly(kind: MemberFault["kind"], everyMs: number, count: number): MemberFault[] {

@@ -1,14 +1,14 @@
-import type { Task } from "../../core/base/tasks.js";
-import type { Log } from "../../core/storage/log.js";
-import { LeaderCheck } from "../../core/tiers/leader-check.js";
-import { LogRestart } from "../../core/tiers/log-restart.js";
-import { LostSegments } from "../../core/tiers/lost-segments.js";
-import { RemoteReader } from "../../core/tiers/remote-reader.js";
-import { RemoteRetention } from "../../core/tiers/remote-retention.js";
-import { TieredLog, type TierParts } from "../../core/tiers/tiered-log.js";
-import type { Scenario, StoreFault } from "../scenario.js";
-import { again, type Focus, fault } from "./focus.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import type { Task } from "../../core/base/tasks.ts";
+import type { Log } from "../../core/storage/log.ts";
+import { LeaderCheck } from "../../core/tiers/leader-check.ts";
+import { LogRestart } from "../../core/tiers/log-restart.ts";
+import { LostSegments } from "../../core/tiers/lost-segments.ts";
+import { RemoteReader } from "../../core/tiers/remote-reader.ts";
+import { RemoteRetention } from "../../core/tiers/remote-retention.ts";
+import { TieredLog, type TierParts } from "../../core/tiers/tiered-log.ts";
+import type { Scenario, StoreFault } from "../scenario.ts";
+import { again, type Focus, fault } from "./focus.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 const CONFIGS = [
   { name: "remote.storage.enable", value: "true" },

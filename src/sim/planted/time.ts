@@ -1,6 +1,6 @@
-import { SkippedTime } from "../../core/base/skipped-time.js";
-import { type Fault, withSkippedTime } from "../scenario.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import { SkippedTime } from "../../core/base/skipped-time.ts";
+import { type Fault, withSkippedTime } from "../scenario.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 /** Faults that skip five hours and then, 20 s later, five more minutes. */
 const TWO_SKIPS: readonly Fault[] = [

@@ -1,16 +1,16 @@
-import { GroupOffsets } from "../../core/groups/offsets/group-offsets.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { StampCheck } from "../../core/server/front/stamp-check.js";
-import { Log } from "../../core/storage/log.js";
-import { ProducerState } from "../../core/storage/producers/producer-state.js";
-import type { Ending } from "../../core/transactions/ending.js";
-import { MarkerSender } from "../../core/transactions/marker-sender.js";
-import type { Outcome } from "../../core/transactions/rules.js";
-import type { Transaction } from "../../core/transactions/transaction.js";
-import { TransactionCoordinator } from "../../core/transactions/transaction-coordinator.js";
-import { TransactionShard } from "../../core/transactions/transaction-shard.js";
-import { withContestedTransactions, withFailingCoordinators, withLateRequests } from "./contest-transactions.js";
-import { type PlantedBug, replaceMethod } from "./plant.js";
+import { GroupOffsets } from "../../core/groups/offsets/group-offsets.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { StampCheck } from "../../core/server/front/stamp-check.ts";
+import { Log } from "../../core/storage/log.ts";
+import { ProducerState } from "../../core/storage/producers/producer-state.ts";
+import type { Ending } from "../../core/transactions/ending.ts";
+import { MarkerSender } from "../../core/transactions/marker-sender.ts";
+import type { Outcome } from "../../core/transactions/rules.ts";
+import type { Transaction } from "../../core/transactions/transaction.ts";
+import { TransactionCoordinator } from "../../core/transactions/transaction-coordinator.ts";
+import { TransactionShard } from "../../core/transactions/transaction-shard.ts";
+import { withContestedTransactions, withFailingCoordinators, withLateRequests } from "./contest-transactions.ts";
+import { type PlantedBug, replaceMethod } from "./plant.ts";
 
 /**
  * With this bug, a transaction stays open on a partition forever. Apache Kafka 4.3.1 has this bug.

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { productionParts } from "../broker.js";
-import { type Scenario, scenarioWithoutMoves } from "../scenario.js";
-import { World } from "../world.js";
-import { mayChangeVoter, mayDamage, mayDie, mayLowerMinimum } from "./fault-model.js";
+import { productionParts } from "../broker.ts";
+import { type Scenario, scenarioWithoutMoves } from "../scenario.ts";
+import { World } from "../world.ts";
+import { mayChangeVoter, mayDamage, mayDie, mayLowerMinimum } from "./fault-model.ts";
 
 function worldWith(changes: Partial<Scenario> = {}): World {
   return new World({ ...scenarioWithoutMoves(1), restore: undefined, ...changes }, productionParts(), false);

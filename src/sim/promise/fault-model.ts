@@ -1,7 +1,7 @@
 // Decides at the moment of a fault, or of an operator's change, whether the promise still covers the result.
-import type { PartitionImage } from "../../core/metadata/image.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import type { SimNode } from "../sim-node.js";
+import type { PartitionImage } from "../../core/metadata/image.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import type { SimNode } from "../sim-node.ts";
 
 /** Reasons to skip a fault, with their conditions. The first one that applies counts. */
 type Objections = readonly (readonly [string, (world: CheckedCluster, node: SimNode) => boolean])[];

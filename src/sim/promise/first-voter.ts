@@ -1,5 +1,5 @@
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import type { SimNode } from "../sim-node.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import type { SimNode } from "../sim-node.ts";
 
 /** A node that takes itself for the only voter listens for `controller.quorum.fetch.timeout.ms`. This is a little less. */
 const PATIENCE_US = 1_800_000;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { productionParts } from "../broker.js";
-import { runScenario } from "../run.js";
-import { scenarioFromSeed } from "../swarm.js";
+import { productionParts } from "../broker.ts";
+import { runScenario } from "../run.ts";
+import { scenarioFromSeed } from "../swarm.ts";
 
 test("a wait for a dead node is recognized even if a late controller fences that node 13 s after healing", () => {
   const { violation, counters } = runScenario(scenarioFromSeed(37_166_756), productionParts(), { verbose: false });

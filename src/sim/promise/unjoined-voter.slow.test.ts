@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { productionParts } from "../broker.js";
-import { runScenario } from "../run.js";
-import { scenarioFromSeed } from "../swarm.js";
+import { productionParts } from "../broker.ts";
+import { runScenario } from "../run.ts";
+import { scenarioFromSeed } from "../swarm.ts";
 
 test("no other voter is damaged until one that has missed the founding has fetched the metadata", () => {
   // Node 2 misses the founding of a restored cluster. Its poll ends at 23.8 s, while there is no leader to fetch from.

@@ -1,5 +1,5 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import type { Ports } from "../../core/ports/index.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import type { Ports } from "../../core/ports/index.ts";
 import {
   REMOTE_INDEXES,
   type RemoteIndex,
@@ -7,11 +7,11 @@ import {
   type RemoteStore,
   type StoreCompletion,
   type TieredStorage,
-} from "../../core/ports/remote-store.js";
-import type { TierHost } from "../../core/tiers/tier-context.js";
-import { Tiers } from "../../core/tiers/tiers.js";
-import { type Simulation, WorldEvent } from "../kernel/simulation.js";
-import { USUAL_LIMITS } from "../limits.js";
+} from "../../core/ports/remote-store.ts";
+import type { TierHost } from "../../core/tiers/tier-context.ts";
+import { Tiers } from "../../core/tiers/tiers.ts";
+import { type Simulation, WorldEvent } from "../kernel/simulation.ts";
+import { USUAL_LIMITS } from "../limits.ts";
 
 /** The objects of one segment. */
 export interface StoredSegment {

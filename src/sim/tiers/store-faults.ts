@@ -1,5 +1,5 @@
-import type { SeededRandom } from "../../core/base/random.js";
-import { Apis } from "../../core/protocol/apis.js";
+import type { SeededRandom } from "../../core/base/random.ts";
+import { Apis } from "../../core/protocol/apis.ts";
 import {
   claimName,
   decodeClaim,
@@ -8,14 +8,14 @@ import {
   OWNERS,
   REPLACEMENT,
   versionName,
-} from "../../core/tiers/saved/format.js";
-import { START_WALL_MS } from "../kernel/simulation.js";
-import { SIM_CODECS } from "../ports.js";
-import type { StoreFault } from "../scenario.js";
-import type { ClusterClient } from "../workload/client.js";
-import type { World } from "../world.js";
-import type { SimStore } from "./sim-store.js";
-import type { TierChecker } from "./tier-checker.js";
+} from "../../core/tiers/saved/format.ts";
+import { START_WALL_MS } from "../kernel/simulation.ts";
+import { SIM_CODECS } from "../ports.ts";
+import type { StoreFault } from "../scenario.ts";
+import type { ClusterClient } from "../workload/client.ts";
+import type { World } from "../world.ts";
+import type { SimStore } from "./sim-store.ts";
+import type { TierChecker } from "./tier-checker.ts";
 
 /** A topic whose records stay on the disks, so that it survives the loss of the store. */
 export const KEPT = "kept";

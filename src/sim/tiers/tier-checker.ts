@@ -1,16 +1,16 @@
-import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.js";
-import { readNote } from "../../core/metadata/undo-notes.js";
-import type { ReplicaManager } from "../../core/replication/replica-manager.js";
-import type { Log } from "../../core/storage/log.js";
-import { clusterFolder, decodeState, logFolder, type SavedState, versionsIn } from "../../core/tiers/saved/format.js";
-import { metadataPartitionOf, SegmentState } from "../../core/tiers/segment-events.js";
-import type { Tiers } from "../../core/tiers/tiers.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { readBatches } from "../checkers/disk-log.js";
-import type { PartitionChecker } from "../checkers/partition-checker.js";
-import { isSameBatch, type ShadowBatch } from "../checkers/shadow-log.js";
-import { Violation } from "../checkers/violation.js";
-import type { SimStore, StoredSegment } from "./sim-store.js";
+import { REMOTE_METADATA_TOPIC } from "../../core/config/tiered-storage.ts";
+import { readNote } from "../../core/metadata/undo-notes.ts";
+import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
+import type { Log } from "../../core/storage/log.ts";
+import { clusterFolder, decodeState, logFolder, type SavedState, versionsIn } from "../../core/tiers/saved/format.ts";
+import { metadataPartitionOf, SegmentState } from "../../core/tiers/segment-events.ts";
+import type { Tiers } from "../../core/tiers/tiers.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { readBatches } from "../checkers/disk-log.ts";
+import type { PartitionChecker } from "../checkers/partition-checker.ts";
+import { isSameBatch, type ShadowBatch } from "../checkers/shadow-log.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { SimStore, StoredSegment } from "./sim-store.ts";
 
 /** Time after an upload during which its partition counts as still catching up, in ms. */
 const SETTLE_MS = 4000;

@@ -1,5 +1,5 @@
-import { SeededRandom } from "../../core/base/random.js";
-import type { Scenario, StoreFault } from "../scenario.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import type { Scenario, StoreFault } from "../scenario.ts";
 
 const KINDS: readonly StoreFault["kind"][] = [
   "slow",

@@ -1,18 +1,18 @@
-import { SeededRandom } from "../../core/base/random.js";
-import { ConfigResource } from "../../core/metadata/image.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { USUAL_LIMITS } from "../limits.js";
-import type { TierPlan } from "../scenario.js";
-import { storageConfigsOf } from "../scenario-compaction.js";
-import { type ClusterClient, clientFor } from "../workload/client.js";
-import { CommittedReader } from "../workload/committed-reader.js";
-import { PartitionReader } from "../workload/consumer.js";
-import { LEDGER } from "../workload/ledger.js";
-import { writeBatch } from "../workload/records.js";
-import type { World } from "../world.js";
-import { SimStore } from "./sim-store.js";
-import { KEPT, StoreFaults } from "./store-faults.js";
-import { TierChecker } from "./tier-checker.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { ConfigResource } from "../../core/metadata/image.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { USUAL_LIMITS } from "../limits.ts";
+import type { TierPlan } from "../scenario.ts";
+import { storageConfigsOf } from "../scenario-compaction.ts";
+import { type ClusterClient, clientFor } from "../workload/client.ts";
+import { CommittedReader } from "../workload/committed-reader.ts";
+import { PartitionReader } from "../workload/consumer.ts";
+import { LEDGER } from "../workload/ledger.ts";
+import { writeBatch } from "../workload/records.ts";
+import type { World } from "../world.ts";
+import { SimStore } from "./sim-store.ts";
+import { KEPT, StoreFaults } from "./store-faults.ts";
+import { TierChecker } from "./tier-checker.ts";
 
 /** A topic with `retention.bytes`, and one that is deleted during the run. */
 const BOUNDED = "bounded";

@@ -1,7 +1,7 @@
-import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { Violation } from "../checkers/violation.js";
-import type { SimDisk } from "../disk/sim-disk.js";
+import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { SimDisk } from "../disk/sim-disk.ts";
 
 /** Faults that can move records into the files of another log, or take the topic id from a copy. */
 const MISPLACING = /^damage-/;

@@ -1,7 +1,7 @@
-import type { Task } from "../../core/base/tasks.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { NO_PRODUCER, writeBatch } from "../workload/records.js";
-import type { TaskClient } from "../workload/task-client.js";
+import type { Task } from "../../core/base/tasks.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { NO_PRODUCER, writeBatch } from "../workload/records.ts";
+import type { TaskClient } from "../workload/task-client.ts";
 
 /** Writes plain and transactional batches to the topic of one mistake, before it and while it happens. */
 export class UndoLoad {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { missingText } from "../../core/undo/missing.js";
-import { mayAcceptLoss, waitsForDeadNode } from "./undo-run.js";
+import { missingText } from "../../core/undo/missing.ts";
+import { mayAcceptLoss, waitsForDeadNode } from "./undo-run.ts";
 
 test("the restore of a deleted topic is forced only as a last resort, and never if records are known to be missing", () => {
   const unverified = { partition: 0, ranges: [] };

@@ -1,8 +1,8 @@
-import { ConfigResource } from "../../core/metadata/image.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { type ClusterClient, clientFor } from "./client.js";
-import { NO_PRODUCER, writeBatch } from "./records.js";
+import { ConfigResource } from "../../core/metadata/image.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { type ClusterClient, clientFor } from "./client.ts";
+import { NO_PRODUCER, writeBatch } from "./records.ts";
 
 const AGING = "aging";
 /** In a run with tiers, this topic is tiered and the other is not, because a full disk spares tiered logs. */

@@ -1,5 +1,5 @@
-import { assignPartitions, currentOwners, withoutOwnedPartitions } from "../../core/client/assignors.js";
-import { decodeSubscription, encodeAssignment } from "../../core/client/consumer-protocol.js";
+import { assignPartitions, currentOwners, withoutOwnedPartitions } from "../../core/client/assignors.ts";
+import { decodeSubscription, encodeAssignment } from "../../core/client/consumer-protocol.ts";
 
 /**
  * Assigns partitions round-robin to the members, sorted by id. If `cooperative` is true, partitions

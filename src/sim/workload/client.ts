@@ -1,14 +1,14 @@
-import { type SentRequest, Session, type SessionOwner } from "../../core/client/session.js";
-import type { NetworkError, Ports, Timer } from "../../core/ports/index.js";
-import type { Api, RequestOf, ResponseOf } from "../../core/protocol/apis.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, isRetriable } from "../../core/protocol/errors.js";
-import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.js";
-import { BROKER_PORT } from "../broker-program.js";
-import type { ClientTraffic } from "../judge/client-traffic.js";
-import type { SimProcess } from "../kernel/process.js";
-import { createSimPorts } from "../ports.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
+import { type SentRequest, Session, type SessionOwner } from "../../core/client/session.ts";
+import type { NetworkError, Ports, Timer } from "../../core/ports/index.ts";
+import type { Api, RequestOf, ResponseOf } from "../../core/protocol/apis.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, isRetriable } from "../../core/protocol/errors.ts";
+import type { MetadataResponse } from "../../core/protocol/messages/03-metadata.ts";
+import { BROKER_PORT } from "../broker-program.ts";
+import type { ClientTraffic } from "../judge/client-traffic.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import { createSimPorts } from "../ports.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
 
 /** The reason why a request got no response. The request may have taken effect anyway. */
 export type NoResponse = "refused" | "disconnected" | "timeout";

@@ -1,12 +1,12 @@
-import { AbortedBatches, type AbortedTransaction } from "../../core/client/aborted-batches.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { lastOffset } from "../../core/protocol/records/batch.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { Violation } from "../checkers/violation.js";
-import type { Judge } from "../judge/judge.js";
-import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.js";
-import { LEDGER } from "./ledger.js";
-import { readRecords, splitBatches } from "./records.js";
+import { AbortedBatches, type AbortedTransaction } from "../../core/client/aborted-batches.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { lastOffset } from "../../core/protocol/records/batch.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { Judge } from "../judge/judge.ts";
+import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.ts";
+import { LEDGER } from "./ledger.ts";
+import { readRecords, splitBatches } from "./records.ts";
 
 /**
  * Reads one partition of the `ledger` topic like a consumer with isolation.level=read_committed,

@@ -1,12 +1,12 @@
-import { randomUuid } from "../../core/base/uuid.js";
-import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import type { SentCommit } from "../checkers/group-checker.js";
-import { Violation } from "../checkers/violation.js";
-import type { GroupPlan } from "../scenario.js";
-import { BrokerLink, type ClusterClient } from "./client.js";
-import { PartitionReader } from "./consumer.js";
-import type { GroupWorkload } from "./groups.js";
+import { randomUuid } from "../../core/base/uuid.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import type { SentCommit } from "../checkers/group-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { GroupPlan } from "../scenario.ts";
+import { BrokerLink, type ClusterClient } from "./client.ts";
+import { PartitionReader } from "./consumer.ts";
+import type { GroupWorkload } from "./groups.ts";
 
 const REQUEST_TIMEOUT_MS = 4000;
 /** Possible durations, in ms, for which a consumer keeps working on revoked partitions. */

@@ -1,10 +1,10 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { Violation } from "../checkers/violation.js";
-import { isCompacted } from "../scenario-compaction.js";
-import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.js";
-import { endOffsetOf, type ReadRecord, readRecords } from "./records.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import { isCompacted } from "../scenario-compaction.ts";
+import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.ts";
+import { endOffsetOf, type ReadRecord, readRecords } from "./records.ts";
 
 const LIST_OFFSETS_VERSION = 7;
 

@@ -1,13 +1,13 @@
-import { ConfigResource } from "../../core/metadata/image.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { MOVE_RATE_CONFIG } from "../../core/replication/throttles/replication-throttles.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { Violation } from "../checkers/violation.js";
-import { DATA_DIRECTORIES } from "../data-directories.js";
-import type { Scenario } from "../scenario.js";
-import { AdminWorkload } from "./admin/admin-changes.js";
-import type { ClusterClient } from "./client.js";
+import { ConfigResource } from "../../core/metadata/image.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { MOVE_RATE_CONFIG } from "../../core/replication/throttles/replication-throttles.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import { DATA_DIRECTORIES } from "../data-directories.ts";
+import type { Scenario } from "../scenario.ts";
+import { AdminWorkload } from "./admin/admin-changes.ts";
+import type { ClusterClient } from "./client.ts";
 
 const TIMEOUT_MS = 2000;
 /** Throttles to choose from, in bytes per second; null is none. */

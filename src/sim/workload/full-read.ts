@@ -1,14 +1,14 @@
-import { type Task, TaskRunner } from "../../core/base/tasks.js";
-import { AbortedBatches } from "../../core/client/aborted-batches.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { RecordCursor } from "../../core/protocol/records/cursor.js";
-import { type ServedRecord, Verdict } from "../judge/judge.js";
-import { SIM_COMPRESSION } from "../ports.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import { clientFor } from "./client.js";
-import { endOffsetOf, readRecords, splitBatches } from "./records.js";
-import { TaskClient } from "./task-client.js";
+import { type Task, TaskRunner } from "../../core/base/tasks.ts";
+import { AbortedBatches } from "../../core/client/aborted-batches.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { RecordCursor } from "../../core/protocol/records/cursor.ts";
+import { type ServedRecord, Verdict } from "../judge/judge.ts";
+import { SIM_COMPRESSION } from "../ports.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import { clientFor } from "./client.ts";
+import { endOffsetOf, readRecords, splitBatches } from "./records.ts";
+import { TaskClient } from "./task-client.ts";
 
 const EARLIEST = -2;
 const LATEST = -1;

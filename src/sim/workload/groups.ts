@@ -1,12 +1,12 @@
-import { nameOf } from "../../core/base/topic-partition.js";
-import { allPartitions } from "../../core/client/assignors.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { Violation } from "../checkers/violation.js";
-import type { SimProcess } from "../kernel/process.js";
-import type { GroupPlan, MemberFault } from "../scenario.js";
-import { clientFor } from "./client.js";
-import { ConsumerProtocolMember } from "./consumer-member.js";
-import { GroupMember } from "./group-member.js";
+import { nameOf } from "../../core/base/topic-partition.ts";
+import { allPartitions } from "../../core/client/assignors.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import type { GroupPlan, MemberFault } from "../scenario.ts";
+import { clientFor } from "./client.ts";
+import { ConsumerProtocolMember } from "./consumer-member.ts";
+import { GroupMember } from "./group-member.ts";
 
 /** A group member that uses either protocol and lives as long as its process. */
 interface Member {

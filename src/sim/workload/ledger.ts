@@ -1,4 +1,4 @@
-import { Violation } from "../checkers/violation.js";
+import { Violation } from "../checkers/violation.ts";
 
 /** Name of the topic that transactional producers write to. */
 export const LEDGER = "ledger";

@@ -1,6 +1,6 @@
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import type { SimProcess } from "../kernel/process.js";
-import type { MemberFault, MembersPlan } from "../scenario.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import type { MemberFault, MembersPlan } from "../scenario.ts";
 
 /** A group member that lives as long as its process. */
 interface SlotMember {

@@ -1,6 +1,6 @@
-import { Apis } from "../../core/protocol/apis.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import type { BrokerLink, ClusterClient, NoResponse } from "./client.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import type { BrokerLink, ClusterClient, NoResponse } from "./client.ts";
 
 const PRODUCE_VERSION = 11;
 const REQUEST_TIMEOUT_MS = 4000;

@@ -1,11 +1,11 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import { Violation } from "../checkers/violation.js";
-import { isCompacted } from "../scenario-compaction.js";
-import { type ClusterClient, type NoResponse, shouldRetry } from "./client.js";
-import type { ProduceRequests } from "./produce-requests.js";
-import { drawKeys, writeBatch } from "./records.js";
-import type { Workload } from "./workload.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import { Violation } from "../checkers/violation.ts";
+import { isCompacted } from "../scenario-compaction.ts";
+import { type ClusterClient, type NoResponse, shouldRetry } from "./client.ts";
+import type { ProduceRequests } from "./produce-requests.ts";
+import { drawKeys, writeBatch } from "./records.ts";
+import type { Workload } from "./workload.ts";
 
 /**
  * Delay before the first retry, in ms. It doubles with each consecutive failure, as in Kafka's

@@ -1,13 +1,13 @@
-import { ConfigResource, type PartitionImage } from "../../core/metadata/image.js";
-import { isReassigning } from "../../core/metadata/partition.js";
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode } from "../../core/protocol/errors.js";
-import { THROTTLE_CONFIGS, THROTTLE_SIDES } from "../../core/replication/throttles/replication-throttles.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { Violation } from "../checkers/violation.js";
-import { mayShrink } from "../promise/fault-model.js";
-import { AdminWorkload } from "./admin/admin-changes.js";
-import type { ClusterClient } from "./client.js";
+import { ConfigResource, type PartitionImage } from "../../core/metadata/image.ts";
+import { isReassigning } from "../../core/metadata/partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
+import { THROTTLE_CONFIGS, THROTTLE_SIDES } from "../../core/replication/throttles/replication-throttles.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import { mayShrink } from "../promise/fault-model.ts";
+import { AdminWorkload } from "./admin/admin-changes.ts";
+import type { ClusterClient } from "./client.ts";
 
 const TIMEOUT_MS = 4000;
 /** Throttles to choose from, in bytes per second; null is none. The producers write about 3,000. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readRecords, writeBatch } from "./records.js";
+import { readRecords, writeBatch } from "./records.ts";
 
 const plan = {
   producerId: 5,

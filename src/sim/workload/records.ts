@@ -1,6 +1,6 @@
-import { readInt32, readInt64, writeInt16, writeInt32, writeInt64 } from "../../core/base/bytes.js";
-import { crc32c } from "../../core/base/crc32c.js";
-import type { Ports } from "../../core/ports/index.js";
+import { readInt32, readInt64, writeInt16, writeInt32, writeInt64 } from "../../core/base/bytes.ts";
+import { crc32c } from "../../core/base/crc32c.ts";
+import type { Ports } from "../../core/ports/index.ts";
 
 /**
  * Size of a batch header. The simulator's clients write and read batches (format 2,

@@ -1,11 +1,11 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import type { ShareFetchResponse } from "../../core/protocol/messages/78-share-fetch.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import type { Delivery, ObservedSession, SharePartitionChecker } from "../checkers/share-checker.js";
-import { Violation } from "../checkers/violation.js";
-import type { BrokerLink, ClusterClient } from "./client.js";
-import { readRecords } from "./records.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import type { ShareFetchResponse } from "../../core/protocol/messages/78-share-fetch.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import type { Delivery, ObservedSession, SharePartitionChecker } from "../checkers/share-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { BrokerLink, ClusterClient } from "./client.ts";
+import { readRecords } from "./records.ts";
 
 const VERSION = 2;
 const TIMEOUT_MS = 4000;

@@ -1,13 +1,13 @@
-import { ConfigResource, configKey } from "../../core/metadata/image.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { SharePartitionChecker } from "../checkers/share-checker.js";
-import { LOCK_MS } from "../configs/group-properties.js";
-import type { MembersPlan } from "../scenario.js";
-import { type ClusterClient, clientFor } from "./client.js";
-import { MemberSlots } from "./member-slots.js";
-import type { AssignedPartition } from "./share-fetcher.js";
-import { type MemberGroup, ShareMember } from "./share-member.js";
+import { ConfigResource, configKey } from "../../core/metadata/image.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { SharePartitionChecker } from "../checkers/share-checker.ts";
+import { LOCK_MS } from "../configs/group-properties.ts";
+import type { MembersPlan } from "../scenario.ts";
+import { type ClusterClient, clientFor } from "./client.ts";
+import { MemberSlots } from "./member-slots.ts";
+import type { AssignedPartition } from "./share-fetcher.ts";
+import { type MemberGroup, ShareMember } from "./share-member.ts";
 
 const GROUP_CONFIGS = [
   { name: "share.auto.offset.reset", configOperation: 0, value: "earliest" },

@@ -1,10 +1,10 @@
-import { Apis } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { Violation } from "../checkers/violation.js";
-import type { SimProcess } from "../kernel/process.js";
-import { type BrokerLink, type ClusterClient, clientFor } from "./client.js";
-import { type AssignedPartition, type FetchingMember, ShareFetcher } from "./share-fetcher.js";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import { type BrokerLink, type ClusterClient, clientFor } from "./client.ts";
+import { type AssignedPartition, type FetchingMember, ShareFetcher } from "./share-fetcher.ts";
 
 /** The part of a share group's workload that its members use. */
 export interface MemberGroup {

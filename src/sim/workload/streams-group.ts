@@ -1,8 +1,8 @@
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { StreamsChecker } from "../checkers/streams-checker.js";
-import type { MembersPlan } from "../scenario.js";
-import { MemberSlots } from "./member-slots.js";
-import { type StreamsApplication, StreamsMember } from "./streams-member.js";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { StreamsChecker } from "../checkers/streams-checker.ts";
+import type { MembersPlan } from "../scenario.ts";
+import { MemberSlots } from "./member-slots.ts";
+import { type StreamsApplication, StreamsMember } from "./streams-member.ts";
 
 const STATEFUL_TASKS = ["1_0", "1_1", "1_2"];
 

@@ -1,11 +1,11 @@
-import { listTasks, toTaskSet } from "../../core/groups/streams/tasks.js";
-import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import type { Membership, RunningTasks, StreamsChecker } from "../checkers/streams-checker.js";
-import { Violation } from "../checkers/violation.js";
-import type { SimProcess } from "../kernel/process.js";
-import { type BrokerLink, type ClusterClient, clientFor } from "./client.js";
+import { listTasks, toTaskSet } from "../../core/groups/streams/tasks.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import type { Membership, RunningTasks, StreamsChecker } from "../checkers/streams-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import { type BrokerLink, type ClusterClient, clientFor } from "./client.ts";
 
 const API = Apis.StreamsGroupHeartbeat;
 const NOTHING: RunningTasks = { active: new Set(), standby: new Set() };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TaskRunner } from "../../core/base/tasks.js";
-import { TaskClient } from "./task-client.js";
+import { TaskRunner } from "../../core/base/tasks.ts";
+import { TaskClient } from "./task-client.ts";
 
 test("a reader ignores a broker that still describes the topic that an undo has replaced", () => {
   const answers: unknown[] = [];

@@ -1,7 +1,7 @@
-import { sleep, type Task, wait } from "../../core/base/tasks.js";
-import type { Api, RequestOf, ResponseOf } from "../../core/protocol/apis.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { BrokerLink, ClusterClient } from "./client.js";
+import { sleep, type Task, wait } from "../../core/base/tasks.ts";
+import type { Api, RequestOf, ResponseOf } from "../../core/protocol/apis.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { BrokerLink, ClusterClient } from "./client.ts";
 
 const TIMEOUT_MS = 3000;
 const RETRY_MS = 100;

@@ -1,13 +1,13 @@
-import { SeededRandom } from "../../core/base/random.js";
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../core/protocol/errors.js";
-import { Violation } from "../checkers/violation.js";
-import type { ScenarioCluster } from "../scenario-cluster.js";
-import { isCompacted } from "../scenario-compaction.js";
-import { type ClusterClient, shouldRetry } from "./client.js";
-import { LEDGER, type Ledger, type LedgerEntry } from "./ledger.js";
-import { drawKeys, writeBatch } from "./records.js";
-import type { TransactionWorkload } from "./transactions.js";
+import { SeededRandom } from "../../core/base/random.ts";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../core/protocol/errors.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { ScenarioCluster } from "../scenario-cluster.ts";
+import { isCompacted } from "../scenario-compaction.ts";
+import { type ClusterClient, shouldRetry } from "./client.ts";
+import { LEDGER, type Ledger, type LedgerEntry } from "./ledger.ts";
+import { drawKeys, writeBatch } from "./records.ts";
+import type { TransactionWorkload } from "./transactions.ts";
 
 const REQUEST_TIMEOUT_MS = 4000;
 const BACKOFF_MS = 50;

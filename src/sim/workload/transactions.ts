@@ -1,13 +1,13 @@
-import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import { Apis } from "../../core/protocol/apis.js";
-import type { CheckedCluster } from "../checkers/cluster-checker.js";
-import { Violation } from "../checkers/violation.js";
-import type { SimProcess } from "../kernel/process.js";
-import { storageConfigsOf } from "../scenario-compaction.js";
-import { type ClusterClient, clientFor } from "./client.js";
-import { CommittedReader } from "./committed-reader.js";
-import { LEDGER, Ledger } from "./ledger.js";
-import { TransactionalProducer } from "./transactional-producer.js";
+import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { CheckedCluster } from "../checkers/cluster-checker.ts";
+import { Violation } from "../checkers/violation.ts";
+import type { SimProcess } from "../kernel/process.ts";
+import { storageConfigsOf } from "../scenario-compaction.ts";
+import { type ClusterClient, clientFor } from "./client.ts";
+import { CommittedReader } from "./committed-reader.ts";
+import { LEDGER, Ledger } from "./ledger.ts";
+import { TransactionalProducer } from "./transactional-producer.ts";
 
 /** How long before the end of a run producers stop starting transactions, in ms. */
 const STOP_BEFORE_MS = 13_000;

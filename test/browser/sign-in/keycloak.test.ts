@@ -5,11 +5,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
-import { until } from "../../support/cluster.js";
-import { freePorts } from "../../support/node-group.js";
-import { repositoryRoot } from "../../support/repository.js";
-import { PASSWORD } from "../../support/team-cluster.js";
-import { CLIENT_SECRET, type Issuer, openTeam, singleSignOnStory, TOKEN_SECONDS } from "./story.js";
+import { until } from "../../support/cluster.ts";
+import { freePorts } from "../../support/node-group.ts";
+import { repositoryRoot } from "../../support/repository.ts";
+import { PASSWORD } from "../../support/team-cluster.ts";
+import { CLIENT_SECRET, type Issuer, openTeam, singleSignOnStory, TOKEN_SECONDS } from "./story.ts";
 
 const VERSION = "26.7.3";
 const folder = mkdtempSync(join(tmpdir(), "holdfast-keycloak-"));

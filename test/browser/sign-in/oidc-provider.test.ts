@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { createServer } from "node:http";
 import { type TestContext, test } from "node:test";
-import { listen } from "../../support/mock-s3.js";
-import { unlessAllVariants } from "../../support/variants.js";
-import { checkEachLook, type Look } from "../looks.js";
-import { pageErrors } from "../pages.js";
+import { listen } from "../../support/mock-s3.ts";
+import { unlessAllVariants } from "../../support/variants.ts";
+import { checkEachLook, type Look } from "../looks.ts";
+import { pageErrors } from "../pages.ts";
 import {
   CLIENT_SECRET,
   enterPassword,
@@ -14,7 +14,7 @@ import {
   signOut,
   singleSignOnStory,
   TOKEN_SECONDS,
-} from "./story.js";
+} from "./story.ts";
 
 const LOOKS = [390, 1280].flatMap((width) =>
   (["dark", "light"] as const).map((colorScheme): Look => ({ width, height: 800, colorScheme })),

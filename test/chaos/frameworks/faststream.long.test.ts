@@ -1,7 +1,7 @@
-import { pythonSkipReason } from "../../support/tools.js";
-import { startRedis, unlessRedis } from "../databases.js";
-import { pythonService } from "../python-services.js";
-import { advises, testSamples } from "../samples.js";
+import { pythonSkipReason } from "../../support/tools.ts";
+import { startRedis, unlessRedis } from "../databases.ts";
+import { pythonService } from "../python-services.ts";
+import { advises, testSamples } from "../samples.ts";
 
 testSamples(
   "FastStream with Redis",

@@ -1,7 +1,7 @@
-import { pythonSkipReason } from "../../support/tools.js";
-import { startPostgres, unlessPostgres } from "../databases.js";
-import { pythonService } from "../python-services.js";
-import { testSamples } from "../samples.js";
+import { pythonSkipReason } from "../../support/tools.ts";
+import { startPostgres, unlessPostgres } from "../databases.ts";
+import { pythonService } from "../python-services.ts";
+import { testSamples } from "../samples.ts";
 
 /** A record is missed for as long as the patience lasts. */
 const QUICK = { patienceMs: 8000 };

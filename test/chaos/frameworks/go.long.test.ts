@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { goProgram, toolSkipReason } from "../../support/tools.js";
-import { advises, SERVICES, testSamples } from "../samples.js";
+import { goProgram, toolSkipReason } from "../../support/tools.ts";
+import { advises, SERVICES, testSamples } from "../samples.ts";
 
 const skip = toolSkipReason("go", "version");
 const BASELINE = { only: ["baseline"] } as const;

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { npmPackage } from "../../support/tools.js";
-import { advises, SERVICES, testSamples } from "../samples.js";
+import { npmPackage } from "../../support/tools.ts";
+import { advises, SERVICES, testSamples } from "../samples.ts";
 
 const PEERS = [
   ...["common", "core", "platform-express"].map((name) => `@nestjs/${name}@12.9.0`),

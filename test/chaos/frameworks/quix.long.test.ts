@@ -1,7 +1,7 @@
-import { pythonSkipReason } from "../../support/tools.js";
-import { startPostgres, unlessPostgres } from "../databases.js";
-import { pythonService } from "../python-services.js";
-import { advises, testSamples } from "../samples.js";
+import { pythonSkipReason } from "../../support/tools.ts";
+import { startPostgres, unlessPostgres } from "../databases.ts";
+import { pythonService } from "../python-services.ts";
+import { advises, testSamples } from "../samples.ts";
 
 const TABLES = `drop table if exists totals, counted;
   create table totals (customer text primary key, total int); create table counted (id int primary key)`;

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { javaCommand, mavenClassPath, unlessJava } from "../../support/java-programs.js";
-import { startPostgres, unlessPostgres } from "../databases.js";
-import { advises, SERVICES, testSamples } from "../samples.js";
+import { javaCommand, mavenClassPath, unlessJava } from "../../support/java-programs.ts";
+import { startPostgres, unlessPostgres } from "../databases.ts";
+import { advises, SERVICES, testSamples } from "../samples.ts";
 
 testSamples(
   "Spring Kafka with PostgreSQL",

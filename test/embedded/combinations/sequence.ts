@@ -1,10 +1,10 @@
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { abandonClients, type Libraries } from "./clients/libraries.js";
-import { CLIENT_KINDS } from "./clients/library.js";
-import type { Model } from "./model.js";
-import { producersIn } from "./steps/clients.js";
-import { STEP_KINDS } from "./steps/index.js";
-import { World } from "./world.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { abandonClients, type Libraries } from "./clients/libraries.ts";
+import { CLIENT_KINDS } from "./clients/library.ts";
+import type { Model } from "./model.ts";
+import { producersIn } from "./steps/clients.ts";
+import { STEP_KINDS } from "./steps/index.ts";
+import { World } from "./world.ts";
 
 const DRAWN_STEPS = 25;
 

@@ -1,19 +1,19 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { pause } from "../../../src/admin/readiness.js";
-import { type ClientSettings, clientSettings } from "../../../src/cluster/security/cluster-security.js";
-import { formatProperties } from "../../../src/core/config/properties.js";
-import { type ConnectedCluster, type Fault, Holdfast, type Namespace, type Snapshot } from "../../../src/index.js";
-import type { Libraries } from "./clients/libraries.js";
+import { pause } from "../../../src/admin/readiness.ts";
+import { type ClientSettings, clientSettings } from "../../../src/cluster/security/cluster-security.ts";
+import { formatProperties } from "../../../src/core/config/properties.ts";
+import { type ConnectedCluster, type Fault, Holdfast, type Namespace, type Snapshot } from "../../../src/index.ts";
+import type { Libraries } from "./clients/libraries.ts";
 import {
   CLIENT_KINDS,
   type Client,
   HEARTBEAT_INTERVAL_MS,
   parseClientName,
   SESSION_TIMEOUT_MS,
-} from "./clients/library.js";
-import { Model, PARTITIONS } from "./model.js";
+} from "./clients/library.ts";
+import { Model, PARTITIONS } from "./model.ts";
 
 export const TOPIC = "orders";
 /** The user of all connected clients. */

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import type { Admin } from "../../../src/admin/admin.js";
-import type { RecordPorts } from "../../../src/admin/client/client-runtime.js";
-import { initProducerId, type ProducerIdentity, produceBatch } from "../../../src/admin/records/produce-batch.js";
-import { ProducerTransaction } from "../../../src/admin/records/producer-transaction.js";
-import type { CodecId } from "../../../src/core/ports/index.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { batchesIn, isControl, lastOffset, recordCount } from "../../../src/core/protocol/records/batch.js";
-import { buildBatch } from "../../../src/core/protocol/records/builder.js";
-import { RecordCursor } from "../../../src/core/protocol/records/cursor.js";
-import { until } from "../../support/cluster.js";
+import type { Admin } from "../../../src/admin/admin.ts";
+import type { RecordPorts } from "../../../src/admin/client/client-runtime.ts";
+import { initProducerId, type ProducerIdentity, produceBatch } from "../../../src/admin/records/produce-batch.ts";
+import { ProducerTransaction } from "../../../src/admin/records/producer-transaction.ts";
+import type { CodecId } from "../../../src/core/ports/index.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { batchesIn, isControl, lastOffset, recordCount } from "../../../src/core/protocol/records/batch.ts";
+import { buildBatch } from "../../../src/core/protocol/records/builder.ts";
+import { RecordCursor } from "../../../src/core/protocol/records/cursor.ts";
+import { until } from "../../support/cluster.ts";
 
 export const LIMIT_MS = 120_000;
 export const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;

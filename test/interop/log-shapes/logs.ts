@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Admin } from "../../../src/admin/admin.js";
-import { recordPorts } from "../../../src/admin/client/record-ports.js";
-import { alterConfigs, describeConfigs } from "../../../src/admin/configs.js";
-import { deleteRecords } from "../../../src/admin/records/delete-records.js";
-import { deleteTopicAndWait } from "../../../src/admin/topics/topics.js";
-import { listUndoable, restoreKept, type UndoEntry } from "../../../src/admin/undo.js";
-import { baseOffset, batchesIn } from "../../../src/core/protocol/records/batch.js";
-import { type ClusterOptions, Holdfast } from "../../../src/index.js";
-import { engine, isStrict, until } from "../../support/cluster.js";
-import type { CommandLine } from "../../support/command-line.js";
-import { chooseKafkaJvm } from "../../support/kafka-jvm.js";
-import { EAGER_TIERS, kafkaDirectoryStore } from "../../support/tiered-storage.js";
-import { History, LIMIT_MS, SEGMENT_MS, type Written } from "./history.js";
-import type { Shape, Treatment } from "./shapes.js";
+import { Admin } from "../../../src/admin/admin.ts";
+import { recordPorts } from "../../../src/admin/client/record-ports.ts";
+import { alterConfigs, describeConfigs } from "../../../src/admin/configs.ts";
+import { deleteRecords } from "../../../src/admin/records/delete-records.ts";
+import { deleteTopicAndWait } from "../../../src/admin/topics/topics.ts";
+import { listUndoable, restoreKept, type UndoEntry } from "../../../src/admin/undo.ts";
+import { baseOffset, batchesIn } from "../../../src/core/protocol/records/batch.ts";
+import { type ClusterOptions, Holdfast } from "../../../src/index.ts";
+import { engine, isStrict, until } from "../../support/cluster.ts";
+import type { CommandLine } from "../../support/command-line.ts";
+import { chooseKafkaJvm } from "../../support/kafka-jvm.ts";
+import { EAGER_TIERS, kafkaDirectoryStore } from "../../support/tiered-storage.ts";
+import { History, LIMIT_MS, SEGMENT_MS, type Written } from "./history.ts";
+import type { Shape, Treatment } from "./shapes.ts";
 
 /** A topic that has one of the shapes. */
 export interface ShapedLog {

@@ -1,8 +1,8 @@
-import { commitOffsets } from "../../../src/admin/groups/groups.js";
-import { pause } from "../../../src/admin/readiness.js";
-import type { Written } from "./history.js";
-import type { ShapedBroker, ShapedLog } from "./logs.js";
-import { type Client, type Job, Reader, type Received } from "./readers.js";
+import { commitOffsets } from "../../../src/admin/groups/groups.ts";
+import { pause } from "../../../src/admin/readiness.ts";
+import type { Written } from "./history.ts";
+import type { ShapedBroker, ShapedLog } from "./logs.ts";
+import { type Client, type Job, Reader, type Received } from "./readers.ts";
 
 export interface Mode {
   readonly isCommitted: boolean;

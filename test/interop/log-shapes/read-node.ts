@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import kafkajs from "kafkajs";
 // Registers the codecs.
-import "../../support/kafkajs.js";
+import "../../support/kafkajs.ts";
 
 // Reads the shapes of logs with kafkajs, or with @platformatic/kafka from the folder in the first argument. readers.ts
 // describes the other arguments and the output. Both clients always join a group. So in a job without one, they set

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { kafkaJars } from "../../../src/cluster/engines/kafka.js";
-import { javaCommand, unlessJava } from "../../support/java-programs.js";
-import { repositoryRoot } from "../../support/repository.js";
+import { kafkaJars } from "../../../src/cluster/engines/kafka.ts";
+import { javaCommand, unlessJava } from "../../support/java-programs.ts";
+import { repositoryRoot } from "../../support/repository.ts";
 import {
   goProgram,
   npmPackage,
@@ -12,7 +12,7 @@ import {
   pythonPath,
   pythonSkipReason,
   toolSkipReason,
-} from "../../support/tools.js";
+} from "../../support/tools.ts";
 
 /** One consumer, which reads partition 0 of several topics. */
 export interface Job {
@@ -46,7 +46,7 @@ interface Program {
 }
 
 const FOLDER = join(repositoryRoot(), "test", "interop", "log-shapes");
-const NODE_READER = fileURLToPath(new URL("read-node.js", import.meta.url));
+const NODE_READER = fileURLToPath(new URL("read-node.ts", import.meta.url));
 
 export const CLIENTS: readonly Client[] = [
   ...["java", "java-share"].map((name) => ({

@@ -1,4 +1,4 @@
-import { CODECS } from "./history.js";
+import { CODECS } from "./history.ts";
 
 /** What happens to a log between `history` and `later`, in this order. */
 export type Treatment =

@@ -15,9 +15,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { frameworkArguments } from "../../support/java.js";
-import { repositoryRoot } from "../../support/repository.js";
-import { pythonClients, pythonPath } from "../../support/tools.js";
+import { frameworkArguments } from "../../support/java.ts";
+import { repositoryRoot } from "../../support/repository.ts";
+import { pythonClients, pythonPath } from "../../support/tools.ts";
 
 export type Client = "java" | "librdkafka" | "kafkajs";
 
@@ -57,7 +57,7 @@ export class Host {
   static async start(client: Client): Promise<Host> {
     if (client === "java") return new Host("java", await frameworkArguments("TracedConsumers", []));
     if (client === "kafkajs")
-      return new Host(process.execPath, [fileURLToPath(new URL("kafkajs-consumers.js", import.meta.url))]);
+      return new Host(process.execPath, [fileURLToPath(new URL("kafkajs-consumers.ts", import.meta.url))]);
     const script = join(repositoryRoot(), "test", "interop", "traces", "librdkafka_consumers.py");
     return new Host("python3", [script], pythonPath(await pythonClients()));
   }

@@ -1,8 +1,8 @@
 // The applications whose traces are recorded. Their labels are model-labelled: see README.md.
 
-import type { GroupCause } from "../../../src/core/server/applications/group-verdict.js";
-import type { Client, Instance, Plan } from "./hosts.js";
-import type { Stage } from "./stage.js";
+import type { GroupCause } from "../../../src/core/server/applications/group-verdict.ts";
+import type { Client, Instance, Plan } from "./hosts.ts";
+import type { Stage } from "./stage.ts";
 
 /** A record's value, which hosts.ts explains, or its value and partition. */
 type Value = number | string | readonly [number | string, number];

@@ -1,11 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Admin } from "../../../src/admin/admin.js";
-import { commitOffsets } from "../../../src/admin/groups/groups.js";
-import { formatProperties } from "../../../src/core/config/properties.js";
-import { frameworkProgram } from "../../support/java.js";
-import { type Client, Host, type Instance, type Plan } from "./hosts.js";
+import { Admin } from "../../../src/admin/admin.ts";
+import { commitOffsets } from "../../../src/admin/groups/groups.ts";
+import { formatProperties } from "../../../src/core/config/properties.ts";
+import { frameworkProgram } from "../../support/java.ts";
+import { type Client, Host, type Instance, type Plan } from "./hosts.ts";
 
 /** What all situations of a recording share. */
 export interface Recording {

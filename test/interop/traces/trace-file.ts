@@ -10,8 +10,8 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { GroupEvent, Leave } from "../../../src/core/server/applications/group-history.js";
-import { repositoryRoot } from "../../support/repository.js";
+import type { GroupEvent, Leave } from "../../../src/core/server/applications/group-history.ts";
+import { repositoryRoot } from "../../support/repository.ts";
 
 const TRACES = join(repositoryRoot(), "test", "interop", "traces", "recorded");
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { read } from "../../house/source.js";
-import type { Deployment } from "./deployment.js";
+import { read } from "../../house/source.ts";
+import type { Deployment } from "./deployment.ts";
 
 const SECTIONS = read("docs/guide/from-apache-kafka.md").split("\n## ");
 /** What only chooses the place or the user for a `holdfast` command. */

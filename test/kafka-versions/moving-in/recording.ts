@@ -2,8 +2,8 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
-import type { KafkaAnswers } from "../../../src/admin/kafka-answers.js";
-import { root } from "../../house/source.js";
+import type { KafkaAnswers } from "../../../src/admin/kafka-answers.ts";
+import { root } from "../../house/source.ts";
 
 const FILE = join(root, "test", "kafka-versions", "moving-in", "kafka-3.9.json");
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { DeniedFailure } from "../../../src/admin/access/rights.js";
-import { recordPorts } from "../../../src/admin/client/record-ports.js";
-import { GroupReader } from "../../../src/admin/groups/group-reader.js";
-import { committedOffsets } from "../../../src/admin/groups/groups.js";
-import { pause } from "../../../src/admin/readiness.js";
-import { ProducerTransaction } from "../../../src/admin/records/producer-transaction.js";
-import { RecordSender } from "../../../src/admin/records/record-sender.js";
-import { withAdmin } from "../../support/cluster.js";
-import { allRecords, type TextRecord } from "../../support/records.js";
-import { type Deployment, eventually } from "./deployment.js";
+import { DeniedFailure } from "../../../src/admin/access/rights.ts";
+import { recordPorts } from "../../../src/admin/client/record-ports.ts";
+import { GroupReader } from "../../../src/admin/groups/group-reader.ts";
+import { committedOffsets } from "../../../src/admin/groups/groups.ts";
+import { pause } from "../../../src/admin/readiness.ts";
+import { ProducerTransaction } from "../../../src/admin/records/producer-transaction.ts";
+import { RecordSender } from "../../../src/admin/records/record-sender.ts";
+import { withAdmin } from "../../support/cluster.ts";
+import { allRecords, type TextRecord } from "../../support/records.ts";
+import { type Deployment, eventually } from "./deployment.ts";
 
 const PARTITIONS = 3;
 const LOAD_PAUSE_MS = 100;

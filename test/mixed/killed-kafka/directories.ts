@@ -1,17 +1,17 @@
 import { execFile } from "node:child_process";
 import { appendFileSync, readdirSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
-import { EARLIEST, LATEST, offsetsAt } from "../../../src/admin/records/partition-offsets.js";
-import { describeTransaction } from "../../../src/admin/transactions.js";
-import type { BrokerProcess } from "../../../src/cluster/broker-process.js";
-import type { EngineName } from "../../../src/cluster/engine.js";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { readBatches } from "../../../src/sim/checkers/disk-log.js";
-import { makeTopic, startCluster, until, untilInSync, untilServing, withAdmin } from "../../support/cluster.js";
-import { NodeGroup } from "../../support/node-group.js";
-import { allRecords, WAIT_MS } from "../../support/records.js";
-import { singleNode } from "../../support/single-node.js";
-import { Load, PARTITIONS, TOPICS, TRANSACTIONAL_IDS } from "./load.js";
+import { EARLIEST, LATEST, offsetsAt } from "../../../src/admin/records/partition-offsets.ts";
+import { describeTransaction } from "../../../src/admin/transactions.ts";
+import type { BrokerProcess } from "../../../src/cluster/broker-process.ts";
+import type { EngineName } from "../../../src/cluster/engine.ts";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { readBatches } from "../../../src/sim/checkers/disk-log.ts";
+import { makeTopic, startCluster, until, untilInSync, untilServing, withAdmin } from "../../support/cluster.ts";
+import { NodeGroup } from "../../support/node-group.ts";
+import { allRecords, WAIT_MS } from "../../support/records.ts";
+import { singleNode } from "../../support/single-node.ts";
+import { Load, PARTITIONS, TOPICS, TRANSACTIONAL_IDS } from "./load.ts";
 
 const random = new SeededRandom(1);
 const DIRECTORIES_PER_RUN = 5;

@@ -1,7 +1,7 @@
 import kafkajs, { type Kafka, type Producer } from "kafkajs";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { until } from "../../support/cluster.js";
-import { WAIT_MS } from "../../support/records.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { until } from "../../support/cluster.ts";
+import { WAIT_MS } from "../../support/records.ts";
 
 const random = new SeededRandom(1);
 const SMALL_SEGMENTS = { "internal.segment.bytes": "8192", "index.interval.bytes": "512" };

@@ -1,10 +1,10 @@
 // What must happen once all faults have healed.
-import { hasRecordValue, judgeErasure } from "./claims.js";
-import type { Size } from "./clients.js";
-import { readLog } from "./contents.js";
-import type { Sites } from "./sites.js";
-import type { LogId } from "./told.js";
-import { enforce, type Program, Violation } from "./world.js";
+import { hasRecordValue, judgeErasure } from "./claims.ts";
+import type { Size } from "./clients.ts";
+import { readLog } from "./contents.ts";
+import type { Sites } from "./sites.ts";
+import type { LogId } from "./told.ts";
+import { enforce, type Program, Violation } from "./world.ts";
 
 /** Time within which a backup must work again: a lease, a report's interval, and the pauses between bases, in ms. */
 const RECOVERY_MS = 300_000;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildBatch } from "../../../src/core/protocol/records/builder.js";
-import { SIM_CODECS } from "../../../src/sim/ports.js";
+import { buildBatch } from "../../../src/core/protocol/records/builder.ts";
+import { SIM_CODECS } from "../../../src/sim/ports.ts";
 import {
   hasRecordValue,
   judgeAge,
@@ -14,7 +14,7 @@ import {
   neededBrokers,
   rivalsWithoutTrueTimes,
   withoutUnseenLosses,
-} from "./claims.js";
+} from "./claims.ts";
 
 test("a moment's time is one at which it was taken", () => {
   const window = { fromMs: 10_000, toMs: 12_000 };

@@ -1,6 +1,6 @@
 // The rules for what the commands say about a backup. They know only what was announced, what faults have removed, and true time.
-import { momentText } from "../../../src/backup/rounds/round.js";
-import type { Contents, Window } from "./judge.js";
+import { momentText } from "../../../src/backup/rounds/round.ts";
+import type { Contents, Window } from "./judge.ts";
 
 /** Time by which a claim may be off, because asking takes time, in ms. */
 export const SLACK_MS = 50;

@@ -1,15 +1,15 @@
-import type { Admin } from "../../../src/admin/admin.js";
-import type { BrokerLink } from "../../../src/admin/client/broker-link.js";
-import { findCoordinator } from "../../../src/admin/groups/groups.js";
-import { type ProducerIdentity, produceBatch } from "../../../src/admin/records/produce-batch.js";
-import { nameOf } from "../../../src/core/base/topic-partition.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../../src/core/protocol/errors.js";
-import { buildBatch } from "../../../src/core/protocol/records/builder.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import { SIM_CODECS } from "../../../src/sim/ports.js";
-import { type Fact, isSameLog, type LogId, type Told } from "./told.js";
-import { orFailure, type Program, type World } from "./world.js";
+import type { Admin } from "../../../src/admin/admin.ts";
+import type { BrokerLink } from "../../../src/admin/client/broker-link.ts";
+import { findCoordinator } from "../../../src/admin/groups/groups.ts";
+import { type ProducerIdentity, produceBatch } from "../../../src/admin/records/produce-batch.ts";
+import { nameOf } from "../../../src/core/base/topic-partition.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../../src/core/protocol/records/builder.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import { SIM_CODECS } from "../../../src/sim/ports.ts";
+import { type Fact, isSameLog, type LogId, type Told } from "./told.ts";
+import { orFailure, type Program, type World } from "./world.ts";
 
 /** The groups that commit by themselves, and the one that commits in transactions. All read `orders-0`. */
 export const GROUPS = ["billing", "mail", "search", "stock"];

@@ -1,27 +1,27 @@
 // Reads what a backup or a running cluster contains, in the judge's terms.
 
-import { throwIfError } from "../../../src/admin/admin.js";
-import { callFetch, LAST_FETCH_WITH_NAMES } from "../../../src/admin/records/fetch-records.js";
-import { EARLIEST, listOffsets } from "../../../src/admin/records/partition-offsets.js";
-import type { Backup } from "../../../src/backup/backup.js";
-import { nameOf } from "../../../src/core/base/topic-partition.js";
-import { GROUP_COORDINATOR, isInternalTopic } from "../../../src/core/metadata/coordinator-types.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../../src/core/protocol/coordinator-record.js";
-import { GroupRecords } from "../../../src/core/protocol/group-records.js";
+import { throwIfError } from "../../../src/admin/admin.ts";
+import { callFetch, LAST_FETCH_WITH_NAMES } from "../../../src/admin/records/fetch-records.ts";
+import { EARLIEST, listOffsets } from "../../../src/admin/records/partition-offsets.ts";
+import type { Backup } from "../../../src/backup/backup.ts";
+import { nameOf } from "../../../src/core/base/topic-partition.ts";
+import { GROUP_COORDINATOR, isInternalTopic } from "../../../src/core/metadata/coordinator-types.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../../src/core/protocol/coordinator-record.ts";
+import { GroupRecords } from "../../../src/core/protocol/group-records.ts";
 import {
   batchBytes,
   isControl,
   isTransactional,
   lastOffset,
   producerId,
-} from "../../../src/core/protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../../src/core/protocol/records/control.js";
-import { RecordCursor } from "../../../src/core/protocol/records/cursor.js";
-import { SIM_CODECS } from "../../../src/sim/ports.js";
-import { type Client, GROUPS, TRANSACTIONAL_GROUP } from "./clients.js";
-import type { Contents, FoundLog, FoundPosition, FoundRecord } from "./judge.js";
-import type { LogId } from "./told.js";
+} from "../../../src/core/protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../../../src/core/protocol/records/control.ts";
+import { RecordCursor } from "../../../src/core/protocol/records/cursor.ts";
+import { SIM_CODECS } from "../../../src/sim/ports.ts";
+import { type Client, GROUPS, TRANSACTIONAL_GROUP } from "./clients.ts";
+import type { Contents, FoundLog, FoundPosition, FoundRecord } from "./judge.ts";
+import type { LogId } from "./told.ts";
 
 /** The last version of OffsetFetch for a single group. */
 const FETCH_POSITIONS_VERSION = 7;

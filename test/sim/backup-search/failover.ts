@@ -1,13 +1,13 @@
-import { brokerIdsOf } from "../../../src/backup/restored-records.js";
-import { foundationOf } from "../../../src/backup/rounds/moment.js";
-import { momentText } from "../../../src/backup/rounds/round.js";
-import type { Promotion } from "../../../src/backup/standby/ending.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import { judgeClusterIds, judgeMissingBrokers, neededBrokers } from "./claims.js";
-import type { NewCluster } from "./new-cluster.js";
-import type { Destination, Sites } from "./sites.js";
-import { Died, StandbyNode } from "./standby-node.js";
-import { enforce, orFailure, type Program } from "./world.js";
+import { brokerIdsOf } from "../../../src/backup/restored-records.ts";
+import { foundationOf } from "../../../src/backup/rounds/moment.ts";
+import { momentText } from "../../../src/backup/rounds/round.ts";
+import type { Promotion } from "../../../src/backup/standby/ending.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import { judgeClusterIds, judgeMissingBrokers, neededBrokers } from "./claims.ts";
+import type { NewCluster } from "./new-cluster.ts";
+import type { Destination, Sites } from "./sites.ts";
+import { Died, StandbyNode } from "./standby-node.ts";
+import { enforce, orFailure, type Program } from "./world.ts";
 
 const MAX_ATTEMPTS = 8;
 

@@ -1,10 +1,10 @@
-import { flawOf } from "../../../src/admin/backup/manifest.js";
-import { manifestName, Repository } from "../../../src/backup/repository.js";
-import { type Choice, openChosen } from "../../../src/backup/rounds/choice.js";
-import { momentText, type Round, roundName } from "../../../src/backup/rounds/round.js";
-import { Timeline } from "../../../src/backup/rounds/timeline.js";
-import { verifyTimeline } from "../../../src/backup/rounds/verification.js";
-import { Failure } from "../../../src/runtime/failure.js";
+import { flawOf } from "../../../src/admin/backup/manifest.ts";
+import { manifestName, Repository } from "../../../src/backup/repository.ts";
+import { type Choice, openChosen } from "../../../src/backup/rounds/choice.ts";
+import { momentText, type Round, roundName } from "../../../src/backup/rounds/round.ts";
+import { Timeline } from "../../../src/backup/rounds/timeline.ts";
+import { verifyTimeline } from "../../../src/backup/rounds/verification.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
 import {
   judgeChoice,
   judgeRefusal,
@@ -13,12 +13,12 @@ import {
   rivalsWithoutTrueTimes,
   SLACK_MS,
   withoutUnseenLosses,
-} from "./claims.js";
-import { contentsOfBackup } from "./contents.js";
-import { type Contents, judgeContents, type Window } from "./judge.js";
-import type { Origin, Place } from "./place.js";
-import type { Told } from "./told.js";
-import { enforce, orFailure, type World } from "./world.js";
+} from "./claims.ts";
+import { contentsOfBackup } from "./contents.ts";
+import { type Contents, judgeContents, type Window } from "./judge.ts";
+import type { Origin, Place } from "./place.ts";
+import type { Told } from "./told.ts";
+import { enforce, orFailure, type World } from "./world.ts";
 
 /** A complete moment that a writer has announced. */
 interface Announced extends Named {

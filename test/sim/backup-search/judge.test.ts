@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Contents, type FoundPosition, type FoundRecord, judgeContents } from "./judge.js";
-import { type Request, Told } from "./told.js";
+import { type Contents, type FoundPosition, type FoundRecord, judgeContents } from "./judge.ts";
+import { type Request, Told } from "./told.ts";
 
 const LOG = { topic: "orders", topicId: "A", partition: 0 };
 

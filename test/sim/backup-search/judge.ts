@@ -1,6 +1,6 @@
 // The rules for what a moment contains. They know only what clients were told, and true time.
-import { nameOf } from "../../../src/core/base/topic-partition.js";
-import { type Fact, factsOf, isSameLog, type LogId } from "./told.js";
+import { nameOf } from "../../../src/core/base/topic-partition.ts";
+import { type Fact, factsOf, isSameLog, type LogId } from "./told.ts";
 
 export interface FoundRecord {
   readonly offset: number;

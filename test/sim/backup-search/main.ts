@@ -1,6 +1,6 @@
 // The program behind `npm run sim -- --backups`.
 import { parseArgs } from "node:util";
-import { commandFor, runSeed } from "./run.js";
+import { commandFor, runSeed } from "./run.ts";
 
 const USAGE = "usage: npm run sim -- --backups [--seed N | --from N --seeds COUNT [--keep-going]]";
 const [text, flag] = [{ type: "string" }, { type: "boolean" }] as const;

@@ -1,15 +1,15 @@
 // The cluster that a restore or promotion gives.
-import { flawOf } from "../../../src/admin/backup/manifest.js";
-import { brokerIdsOf, restoredRecords } from "../../../src/backup/restored-records.js";
-import { openChosen } from "../../../src/backup/rounds/choice.js";
-import { publish, StagedNode } from "../../../src/backup/staging/staged-node.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import { StandbyMachine } from "../standby-machine.js";
-import { Client } from "./clients.js";
-import { contentsOfCluster } from "./contents.js";
-import type { Contents } from "./judge.js";
-import { BROKER_PROPERTIES, type Sites } from "./sites.js";
-import { orFailure, Violation, World } from "./world.js";
+import { flawOf } from "../../../src/admin/backup/manifest.ts";
+import { brokerIdsOf, restoredRecords } from "../../../src/backup/restored-records.ts";
+import { openChosen } from "../../../src/backup/rounds/choice.ts";
+import { publish, StagedNode } from "../../../src/backup/staging/staged-node.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import { StandbyMachine } from "../standby-machine.ts";
+import { Client } from "./clients.ts";
+import { contentsOfCluster } from "./contents.ts";
+import type { Contents } from "./judge.ts";
+import { BROKER_PROPERTIES, type Sites } from "./sites.ts";
+import { orFailure, Violation, World } from "./world.ts";
 
 const START_MS = 60_000;
 

@@ -1,7 +1,7 @@
-import { type BackupStore, LEASE_MS, PlaceFull } from "../../../src/backup/store.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import { MemoryStore } from "../../support/memory-store.js";
-import type { Program, World } from "./world.js";
+import { type BackupStore, LEASE_MS, PlaceFull } from "../../../src/backup/store.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import { MemoryStore } from "../../support/memory-store.ts";
+import type { Program, World } from "./world.ts";
 
 /** The true times between which the state that an object describes was read. */
 export interface Origin {

@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../../../src/core/base/random.js";
+import type { SeededRandom } from "../../../src/core/base/random.ts";
 
 /** What stays the same throughout a seed. */
 export interface Plan {

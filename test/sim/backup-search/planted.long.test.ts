@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PLANTED } from "./planted.js";
-import { runSeed } from "./run.js";
+import { PLANTED } from "./planted.ts";
+import { runSeed } from "./run.ts";
 
 const MAX_SEEDS = 60;
 

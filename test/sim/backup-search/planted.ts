@@ -1,21 +1,21 @@
 // Faults that backups have had. Each is put back by taking its fix out.
 
-import type { Admin } from "../../../src/admin/admin.js";
-import { Cutter } from "../../../src/admin/backup/cut.js";
-import { GroupReader } from "../../../src/admin/backup/kafka-groups.js";
-import { KafkaSource } from "../../../src/admin/backup/kafka-source.js";
-import { LogCopy } from "../../../src/admin/backup/log-copy.js";
-import { NewCluster } from "../../../src/backup/new-cluster.js";
-import { RepositoryWriter } from "../../../src/backup/repository-writer.js";
-import { Room } from "../../../src/backup/room.js";
-import { LogTail } from "../../../src/backup/rounds/log-tail.js";
-import { Presence } from "../../../src/backup/rounds/presence.js";
-import { RoundStore } from "../../../src/backup/rounds/round-store.js";
-import { ClusterWatch } from "../../../src/backup/standby/cluster-watch.js";
-import type { BackupStore } from "../../../src/backup/store.js";
-import { NodeHealth } from "../../../src/core/server/health/node-health.js";
-import { combineRemovals, replaceMethod } from "../../../src/sim/planted/plant.js";
-import type { Focus } from "./run.js";
+import type { Admin } from "../../../src/admin/admin.ts";
+import { Cutter } from "../../../src/admin/backup/cut.ts";
+import { GroupReader } from "../../../src/admin/backup/kafka-groups.ts";
+import { KafkaSource } from "../../../src/admin/backup/kafka-source.ts";
+import { LogCopy } from "../../../src/admin/backup/log-copy.ts";
+import { NewCluster } from "../../../src/backup/new-cluster.ts";
+import { RepositoryWriter } from "../../../src/backup/repository-writer.ts";
+import { Room } from "../../../src/backup/room.ts";
+import { LogTail } from "../../../src/backup/rounds/log-tail.ts";
+import { Presence } from "../../../src/backup/rounds/presence.ts";
+import { RoundStore } from "../../../src/backup/rounds/round-store.ts";
+import { ClusterWatch } from "../../../src/backup/standby/cluster-watch.ts";
+import type { BackupStore } from "../../../src/backup/store.ts";
+import { NodeHealth } from "../../../src/core/server/health/node-health.ts";
+import { combineRemovals, replaceMethod } from "../../../src/sim/planted/plant.ts";
+import type { Focus } from "./run.ts";
 
 export interface PlantedFault {
   readonly what: string;

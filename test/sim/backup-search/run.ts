@@ -1,13 +1,13 @@
 import crypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { requireErasure, requireRecovery } from "./calm.js";
-import { Failover } from "./failover.js";
-import { type NewCluster, readNewCluster, restoreNodes } from "./new-cluster.js";
-import { drawPlan, type Plan } from "./plan.js";
-import { Sites } from "./sites.js";
-import { drawKinds, type StepKind, Steps } from "./steps.js";
-import { type Program, Violation } from "./world.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { requireErasure, requireRecovery } from "./calm.ts";
+import { Failover } from "./failover.ts";
+import { type NewCluster, readNewCluster, restoreNodes } from "./new-cluster.ts";
+import { drawPlan, type Plan } from "./plan.ts";
+import { Sites } from "./sites.ts";
+import { drawKinds, type StepKind, Steps } from "./steps.ts";
+import { type Program, Violation } from "./world.ts";
 
 const STEPS = 10;
 /** Virtual time within which a seed must end, in ms. It includes a day on which everything is switched off. */

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { drawPlan } from "./plan.js";
-import { commandFor, runSeed } from "./run.js";
-import { Sites } from "./sites.js";
-import { Steps } from "./steps.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { drawPlan } from "./plan.ts";
+import { commandFor, runSeed } from "./run.ts";
+import { Sites } from "./sites.ts";
+import { Steps } from "./steps.ts";
 
 for (let seed = 1; seed <= 8; seed++) {
   test(`seed ${seed} finds no fault in a backup`, async () => {

@@ -1,19 +1,19 @@
-import { type CutSource, Cutter } from "../../../src/admin/backup/cut.js";
-import { KafkaSource } from "../../../src/admin/backup/kafka-source.js";
-import { fetchHealth, summarizeDisks } from "../../../src/admin/broker-health.js";
-import { createTopic } from "../../../src/admin/topics/topics.js";
-import { momentText, type Round } from "../../../src/backup/rounds/round.js";
-import { ROUND_PATIENCE_MS, runBackup } from "../../../src/backup/rounds/run.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import { COMPACTED } from "../backup-rounds-scene.js";
-import { judgeAge } from "./claims.js";
-import { Applications, Client } from "./clients.js";
-import { Inspector } from "./inspector.js";
-import { Place } from "./place.js";
-import type { Plan } from "./plan.js";
-import { StandbyNode } from "./standby-node.js";
-import { Told } from "./told.js";
-import { enforce, orFailure, type Program, Unit, World } from "./world.js";
+import { type CutSource, Cutter } from "../../../src/admin/backup/cut.ts";
+import { KafkaSource } from "../../../src/admin/backup/kafka-source.ts";
+import { fetchHealth, summarizeDisks } from "../../../src/admin/broker-health.ts";
+import { createTopic } from "../../../src/admin/topics/topics.ts";
+import { momentText, type Round } from "../../../src/backup/rounds/round.ts";
+import { ROUND_PATIENCE_MS, runBackup } from "../../../src/backup/rounds/run.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import { COMPACTED } from "../backup-rounds-scene.ts";
+import { judgeAge } from "./claims.ts";
+import { Applications, Client } from "./clients.ts";
+import { Inspector } from "./inspector.ts";
+import { Place } from "./place.ts";
+import type { Plan } from "./plan.ts";
+import { StandbyNode } from "./standby-node.ts";
+import { Told } from "./told.ts";
+import { enforce, orFailure, type Program, Unit, World } from "./world.ts";
 
 export const BROKER_PROPERTIES = {
   "log.cleaner.backoff.ms": "2000",

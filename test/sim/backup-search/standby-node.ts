@@ -1,13 +1,13 @@
-import { Repository } from "../../../src/backup/repository.js";
-import { RoundStore } from "../../../src/backup/rounds/round-store.js";
-import type { Promotion } from "../../../src/backup/standby/ending.js";
-import { followBackup } from "../../../src/backup/standby/follow.js";
-import { type PromoteOptions, promoteStandby } from "../../../src/backup/standby/promote.js";
-import { type Site, savedStateOf } from "../../../src/backup/standby/standby.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import { Crash, StandbyMachine } from "../standby-machine.js";
-import type { Place } from "./place.js";
-import { type Program, Unit, type World } from "./world.js";
+import { Repository } from "../../../src/backup/repository.ts";
+import { RoundStore } from "../../../src/backup/rounds/round-store.ts";
+import type { Promotion } from "../../../src/backup/standby/ending.ts";
+import { followBackup } from "../../../src/backup/standby/follow.ts";
+import { type PromoteOptions, promoteStandby } from "../../../src/backup/standby/promote.ts";
+import { type Site, savedStateOf } from "../../../src/backup/standby/standby.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import { Crash, StandbyMachine } from "../standby-machine.ts";
+import type { Place } from "./place.ts";
+import { type Program, Unit, type World } from "./world.ts";
 
 /** Thrown by a command whose process has died in the middle of a write to its disk. */
 export class Died extends Failure {}

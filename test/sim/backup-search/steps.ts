@@ -1,14 +1,14 @@
 // The faults and the operator's actions that a seed draws from.
-import { deleteTopicAndWait } from "../../../src/admin/topics/topics.js";
-import { Repository } from "../../../src/backup/repository.js";
-import { removeBackup } from "../../../src/backup/repository-writer.js";
-import { PlaceFull, STAMP } from "../../../src/backup/store.js";
-import type { SeededRandom } from "../../../src/core/base/random.js";
-import { adoptCopy } from "../../../src/core/storage/directories/previous-run.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import type { Sites } from "./sites.js";
-import { factsOf } from "./told.js";
-import { enforce, orFailure, type Program, type Unit } from "./world.js";
+import { deleteTopicAndWait } from "../../../src/admin/topics/topics.ts";
+import { Repository } from "../../../src/backup/repository.ts";
+import { removeBackup } from "../../../src/backup/repository-writer.ts";
+import { PlaceFull, STAMP } from "../../../src/backup/store.ts";
+import type { SeededRandom } from "../../../src/core/base/random.ts";
+import { adoptCopy } from "../../../src/core/storage/directories/previous-run.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import type { Sites } from "./sites.ts";
+import { factsOf } from "./told.ts";
+import { enforce, orFailure, type Program, type Unit } from "./world.ts";
 
 const UNNOTICED_STEP_MS = 90_000;
 const CLOCK_ERRORS_MS = [30_000, 7_200_000, 3 * 86_400_000];

@@ -1,17 +1,17 @@
 import { setImmediate } from "node:timers/promises";
-import { Admin } from "../../../src/admin/admin.js";
-import type { ClientRuntime } from "../../../src/admin/client/client-runtime.js";
-import { Service } from "../../../src/backup/service.js";
-import { createClientRuntime } from "../../../src/cluster/simulated/client-runtime.js";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { Failure } from "../../../src/runtime/failure.js";
-import { BROKER_PORT } from "../../../src/sim/broker-program.js";
-import type { Machine } from "../../../src/sim/kernel/machine.js";
-import type { SimProcess } from "../../../src/sim/kernel/process.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { SimClock } from "../../../src/sim/kernel/time.js";
-import { StoryCluster } from "../story/cluster.js";
-import type { StoryOptions } from "../story/options.js";
+import { Admin } from "../../../src/admin/admin.ts";
+import type { ClientRuntime } from "../../../src/admin/client/client-runtime.ts";
+import { Service } from "../../../src/backup/service.ts";
+import { createClientRuntime } from "../../../src/cluster/simulated/client-runtime.ts";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { Failure } from "../../../src/runtime/failure.ts";
+import { BROKER_PORT } from "../../../src/sim/broker-program.ts";
+import type { Machine } from "../../../src/sim/kernel/machine.ts";
+import type { SimProcess } from "../../../src/sim/kernel/process.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { SimClock } from "../../../src/sim/kernel/time.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import type { StoryOptions } from "../story/options.ts";
 
 const RESTART_MS = 5000;
 

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { test } from "node:test";
-import * as rules from "../../../src/core/storage/compaction/tombstone-rules.js";
-import { mutantsOf } from "../explorer/mutants.js";
-import { explore } from "./explore.js";
-import type { Rules, Search } from "./steps.js";
+import * as rules from "../../../src/core/storage/compaction/tombstone-rules.ts";
+import { mutantsOf } from "../explorer/mutants.ts";
+import { explore } from "./explore.ts";
+import type { Rules, Search } from "./steps.ts";
 
 function search(history: string, options: Partial<Search> = {}): Search {
   return {
@@ -68,11 +69,11 @@ function assertThrifty({ releasedBelow, joined, mayContinue, mayMix, hasOvertake
 test("pieces that fit together are not fetched again", () => assertThrifty(rules));
 
 const source = readFileSync(
-  new URL("../../../src/core/storage/compaction/tombstone-rules.js", import.meta.url),
+  new URL("../../../src/core/storage/compaction/tombstone-rules.ts", import.meta.url),
   "utf8",
 );
 // A spread argument is no expression, so the mutations need it wrapped.
-for (const mutant of mutantsOf(source.replace("...othersReleasedBelow", "Math.min($&)"), /./))
+for (const mutant of mutantsOf(stripTypeScriptTypes(source).replace("...othersReleasedBelow", "Math.min($&)"), /./))
   test(`a mutant fails: ${mutant.name}`, async () => {
     const mutated: Rules = await import(`data:text/javascript,${encodeURIComponent(mutant.source)}`);
     assert.throws(() => {

@@ -1,5 +1,5 @@
-import { range, read, tableOf } from "./history.js";
-import { type Copy, firstWorld, type Rules, type Search, Steps, type World } from "./steps.js";
+import { range, read, tableOf } from "./history.ts";
+import { type Copy, firstWorld, type Rules, type Search, Steps, type World } from "./steps.ts";
 
 export interface Outcome {
   readonly states: number;

@@ -1,6 +1,6 @@
-import type * as TombstoneRules from "../../../src/core/storage/compaction/tombstone-rules.js";
-import { type CompactionState, UNCOMPACTED } from "../../../src/core/storage/compaction/tombstone-rules.js";
-import { clean, type History, type Records, range, read } from "./history.js";
+import type * as TombstoneRules from "../../../src/core/storage/compaction/tombstone-rules.ts";
+import { type CompactionState, UNCOMPACTED } from "../../../src/core/storage/compaction/tombstone-rules.ts";
+import { clean, type History, type Records, range, read } from "./history.ts";
 
 export type Rules = typeof TombstoneRules;
 export type Fault = "move" | "election" | "crash" | "repair" | "old disk";

@@ -1,11 +1,11 @@
 // Moves between directories have their crash points in ../directory-moves-faults.slow.test.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { KeepingRules } from "../../../src/core/storage/kept/kept-source.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { sampleSize } from "../../support/variants.js";
-import { ALL_LOST, KILL, LOSSES, type Loss } from "./losses.js";
-import { addRecords, type CrashPoint, RecordedLog } from "./recorded-log.js";
+import type { KeepingRules } from "../../../src/core/storage/kept/kept-source.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { sampleSize } from "../../support/variants.ts";
+import { ALL_LOST, KILL, LOSSES, type Loss } from "./losses.ts";
+import { addRecords, type CrashPoint, RecordedLog } from "./recorded-log.ts";
 
 const JOURNAL_BYTES = 65536;
 const SMALL_SEGMENTS = { segmentBytes: 900 };

@@ -1,5 +1,5 @@
-import { SeededRandom } from "../../../src/core/base/random.js";
-import type { Directory, DiskNode } from "../../../src/sim/disk/directory.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import type { Directory, DiskNode } from "../../../src/sim/disk/directory.ts";
 
 /** What a crash does to the changes that were not synced. */
 export interface Loss {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { allCases, mayBeUndetectable, ORDERS_OF_RESTART } from "./cases.js";
+import { allCases, mayBeUndetectable, ORDERS_OF_RESTART } from "./cases.ts";
 
 const excused = (isBehind: boolean) => allCases().filter((each) => mayBeUndetectable(each, () => isBehind));
 

@@ -1,5 +1,5 @@
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { DAMAGE_KINDS, LOGS, TARGETS } from "./targets.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { DAMAGE_KINDS, LOGS, TARGETS } from "./targets.ts";
 
 /**
  * The order in which nodes stop and start. `V` is the victim, and `A` and `B` are healthy. The

@@ -1,5 +1,5 @@
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { Supervisor } from "./supervisor.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { Supervisor } from "./supervisor.ts";
 
 /** A topic's only partition, as a broker describes it. */
 interface PartitionView {

@@ -1,9 +1,9 @@
-import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
-import type { Directory } from "../../../src/sim/disk/directory.js";
-import { NO_UNDO } from "../story/options.js";
-import { awaitFullIsr, requestLeadership } from "./leadership.js";
-import { Supervisor } from "./supervisor.js";
-import { Acknowledged, DATA_TOPICS, Writer } from "./writer.js";
+import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.ts";
+import type { Directory } from "../../../src/sim/disk/directory.ts";
+import { NO_UNDO } from "../story/options.ts";
+import { awaitFullIsr, requestLeadership } from "./leadership.ts";
+import { Supervisor } from "./supervisor.ts";
+import { Acknowledged, DATA_TOPICS, Writer } from "./writer.ts";
 
 export interface Setup {
   /** Whether acknowledgements wait for fsync. */

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { readInt32 } from "../../../src/core/base/bytes.js";
-import { crc32c } from "../../../src/core/base/crc32c.js";
-import { AbortedBatches } from "../../../src/core/client/aborted-batches.js";
-import { type Api, Apis, type ResponseOf } from "../../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../../src/core/protocol/errors.js";
-import { isControl, lastOffset } from "../../../src/core/protocol/records/batch.js";
-import { RecordCursor } from "../../../src/core/protocol/records/cursor.js";
-import { SIM_CODECS } from "../../../src/sim/ports.js";
-import { splitBatches } from "../../../src/sim/workload/records.js";
-import { requestLeadership } from "./leadership.js";
-import type { Call, Supervisor } from "./supervisor.js";
+import { readInt32 } from "../../../src/core/base/bytes.ts";
+import { crc32c } from "../../../src/core/base/crc32c.ts";
+import { AbortedBatches } from "../../../src/core/client/aborted-batches.ts";
+import { type Api, Apis, type ResponseOf } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../../src/core/protocol/errors.ts";
+import { isControl, lastOffset } from "../../../src/core/protocol/records/batch.ts";
+import { RecordCursor } from "../../../src/core/protocol/records/cursor.ts";
+import { SIM_CODECS } from "../../../src/sim/ports.ts";
+import { splitBatches } from "../../../src/sim/workload/records.ts";
+import { requestLeadership } from "./leadership.ts";
+import type { Call, Supervisor } from "./supervisor.ts";
 import {
   type Acknowledged,
   DATA_TOPICS,
@@ -18,7 +18,7 @@ import {
   produceCall,
   TABLE,
   type WrittenRecord,
-} from "./writer.js";
+} from "./writer.ts";
 
 /** Errors that a consumer reports to its application or that make it skip records. */
 const FATAL_FETCH_ERRORS: readonly number[] = [ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.CORRUPT_MESSAGE];

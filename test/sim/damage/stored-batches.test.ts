@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { countDestroyed } from "./stored-batches.js";
+import { countDestroyed } from "./stored-batches.ts";
 
 test("a returning node may truncate only metadata that it does not know to be committed", () => {
   const before = new Map(Object.entries({ covered: 5, committed: 19, last: 20, records: Number.POSITIVE_INFINITY }));

@@ -1,7 +1,7 @@
-import { METADATA_TOPIC } from "../../../src/core/storage/files/file-names.js";
-import { intactBatchesIn } from "../../../src/sim/checkers/disk-log.js";
-import type { SimDisk } from "../../../src/sim/disk/sim-disk.js";
-import { ORDERS } from "./writer.js";
+import { METADATA_TOPIC } from "../../../src/core/storage/files/file-names.ts";
+import { intactBatchesIn } from "../../../src/sim/checkers/disk-log.ts";
+import type { SimDisk } from "../../../src/sim/disk/sim-disk.ts";
+import { ORDERS } from "./writer.ts";
 
 /**
  * Returns the intact batches of the metadata log and of `ORDERS` on a disk, including set-aside ones.

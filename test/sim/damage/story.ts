@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { crc32c } from "../../../src/core/base/crc32c.js";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
-import { batchPlaces, DiskDamage } from "../../../src/sim/disk/damage.js";
-import type { Directory } from "../../../src/sim/disk/directory.js";
-import type { StoryCluster } from "../story/cluster.js";
+import { crc32c } from "../../../src/core/base/crc32c.ts";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.ts";
+import { batchPlaces, DiskDamage } from "../../../src/sim/disk/damage.ts";
+import type { Directory } from "../../../src/sim/disk/directory.ts";
+import type { StoryCluster } from "../story/cluster.ts";
 import {
   BAD_BATCH_EVERYWHERE,
   CLOCK_AHEAD,
@@ -12,14 +12,14 @@ import {
   mayBeUndetectable,
   ORDERS_OF_RESTART,
   type Order,
-} from "./cases.js";
-import { awaitFullIsr, requestLeadership } from "./leadership.js";
-import { preparedCluster, type Setup } from "./prepared-cluster.js";
-import { Reader } from "./reader.js";
-import { countDestroyed, metadataEnd, storedBatches } from "./stored-batches.js";
-import type { StopKind, Supervisor } from "./supervisor.js";
-import { copyFiles, DAMAGE_KINDS, filesOf, LOGS, TARGETS, withAny } from "./targets.js";
-import { type Acknowledged, DATA_TOPICS, Writer } from "./writer.js";
+} from "./cases.ts";
+import { awaitFullIsr, requestLeadership } from "./leadership.ts";
+import { preparedCluster, type Setup } from "./prepared-cluster.ts";
+import { Reader } from "./reader.ts";
+import { countDestroyed, metadataEnd, storedBatches } from "./stored-batches.ts";
+import type { StopKind, Supervisor } from "./supervisor.ts";
+import { copyFiles, DAMAGE_KINDS, filesOf, LOGS, TARGETS, withAny } from "./targets.ts";
+import { type Acknowledged, DATA_TOPICS, Writer } from "./writer.ts";
 
 /** How long clients try to write while a majority runs. This is longer than a broker's session. */
 const MAJORITY_WRITE_MS = 12_000;

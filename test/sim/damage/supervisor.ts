@@ -1,9 +1,9 @@
-import type { Api, ResponseOf } from "../../../src/core/protocol/apis.js";
-import { errorName } from "../../../src/core/protocol/errors.js";
-import type { Input } from "../../../src/core/protocol/schema.js";
-import { StorageError } from "../../../src/core/storage/storage-error.js";
-import { StoryCluster } from "../story/cluster.js";
-import type { StoryOptions } from "../story/options.js";
+import type { Api, ResponseOf } from "../../../src/core/protocol/apis.ts";
+import { errorName } from "../../../src/core/protocol/errors.ts";
+import type { Input } from "../../../src/core/protocol/schema.ts";
+import { StorageError } from "../../../src/core/storage/storage-error.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import type { StoryOptions } from "../story/options.ts";
 
 /** In a `reboot`, all data reaches the disk by luck, but the broker cannot know that. A `remount` is the opposite. */
 export type StopKind = "clean" | "kill" | "power-loss" | "remount" | "reboot";

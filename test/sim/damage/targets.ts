@@ -1,11 +1,11 @@
-import type { SeededRandom } from "../../../src/core/base/random.js";
-import { METADATA_TOPIC } from "../../../src/core/storage/files/file-names.js";
-import { OWN_FILES, type OwnFile } from "../../../src/core/storage/files/own-files.js";
-import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
-import type { DiskDamage } from "../../../src/sim/disk/damage.js";
-import type { Directory } from "../../../src/sim/disk/directory.js";
-import type { SimDisk } from "../../../src/sim/disk/sim-disk.js";
-import { OFFSETS, ORDERS, TABLE, TRANSACTIONS } from "./writer.js";
+import type { SeededRandom } from "../../../src/core/base/random.ts";
+import { METADATA_TOPIC } from "../../../src/core/storage/files/file-names.ts";
+import { OWN_FILES, type OwnFile } from "../../../src/core/storage/files/own-files.ts";
+import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.ts";
+import type { DiskDamage } from "../../../src/sim/disk/damage.ts";
+import type { Directory } from "../../../src/sim/disk/directory.ts";
+import type { SimDisk } from "../../../src/sim/disk/sim-disk.ts";
+import { OFFSETS, ORDERS, TABLE, TRANSACTIONS } from "./writer.ts";
 
 /** A kind of file or folder that can be damaged. */
 export interface Target {

@@ -1,10 +1,10 @@
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { type BatchOptions, buildBatch } from "../../../src/core/protocol/records/builder.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { SIM_CODECS } from "../../../src/sim/ports.js";
-import { topicCreation } from "../story/topics.js";
-import type { Call, Supervisor } from "./supervisor.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { type BatchOptions, buildBatch } from "../../../src/core/protocol/records/builder.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { SIM_CODECS } from "../../../src/sim/ports.ts";
+import { topicCreation } from "../story/topics.ts";
+import type { Call, Supervisor } from "./supervisor.ts";
 
 /** Topic with plain, idempotent and transactional records. */
 export const ORDERS = "orders";

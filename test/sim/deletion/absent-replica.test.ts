@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StoryCluster } from "../story/cluster.js";
-import { fillDisk, filled, HOUR_MS, leadWithNode3, retentionCluster } from "./aged-topic.js";
-import { COMPACTED, churn, reassign, send, storedValues, transactionalProducer } from "./compacted-topic.js";
+import type { StoryCluster } from "../story/cluster.ts";
+import { fillDisk, filled, HOUR_MS, leadWithNode3, retentionCluster } from "./aged-topic.ts";
+import { COMPACTED, churn, reassign, send, storedValues, transactionalProducer } from "./compacted-topic.ts";
 
 /** Ways in which the stopped node 3 misses what happens `meanwhile`. */
 const ABSENCES: Record<string, (cluster: StoryCluster, meanwhile: () => void) => void> = {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { baseOffset, batchBytes } from "../../../src/core/protocol/records/batch.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { StoryCluster } from "../story/cluster.js";
-import type { Configs, StoryOptions } from "../story/options.js";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { baseOffset, batchBytes } from "../../../src/core/protocol/records/batch.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import type { Configs, StoryOptions } from "../story/options.ts";
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 3_600_000;

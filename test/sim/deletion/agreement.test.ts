@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { AgreedClock } from "../../../src/core/server/broker/agreed-clock.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import type { StoryCluster } from "../story/cluster.js";
-import type { Written } from "../story/records.js";
-import { ALL_BROKERS } from "../story/topics.js";
-import { coordinatorOf } from "../story/transactions.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { AgreedClock } from "../../../src/core/server/broker/agreed-clock.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import type { Written } from "../story/records.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
+import { coordinatorOf } from "../story/transactions.ts";
 import {
   ALL_OFFSETS,
   filled,
@@ -19,7 +19,7 @@ import {
   readOffsets,
   retentionCluster,
   writeAged,
-} from "./aged-topic.js";
+} from "./aged-topic.ts";
 
 const HOLD = "holdfast.retention.hold";
 const LOG = "/data/t-0";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alterConfigs, parseResource } from "../../../src/admin/configs.js";
-import { previewConfigChange } from "../../../src/admin/retention/change-preview.js";
-import { previewLines } from "../../../src/console/retention-text.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.js";
-import { ALL_BROKERS } from "../story/topics.js";
-import { ALL_OFFSETS, filled, HOUR_MS, logStarts, readOffsets, retentionCluster, writeAged } from "./aged-topic.js";
+import { alterConfigs, parseResource } from "../../../src/admin/configs.ts";
+import { previewConfigChange } from "../../../src/admin/retention/change-preview.ts";
+import { previewLines } from "../../../src/console/retention-text.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
+import { ALL_OFFSETS, filled, HOUR_MS, logStarts, readOffsets, retentionCluster, writeAged } from "./aged-topic.ts";
 
 const NOTHING = "This deletes none of the records that exist now.";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { DiskDamage } from "../../../src/sim/disk/damage.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { incidentCluster } from "./incidents.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { DiskDamage } from "../../../src/sim/disk/damage.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { incidentCluster } from "./incidents.ts";
 
 function newProducerId(cluster: StoryCluster): number {
   const body = { transactionalId: null, transactionTimeoutMs: 0, producerId: -1, producerEpoch: -1 };

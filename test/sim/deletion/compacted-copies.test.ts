@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { filled, RECORDS, readOffsets, retentionCluster, writeAged } from "./aged-topic.js";
+import { filled, RECORDS, readOffsets, retentionCluster, writeAged } from "./aged-topic.ts";
 
 const COMPACTED = { "cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0" };
 const LATER = Array.from({ length: 9 }, (_, index) => RECORDS + index);

@@ -1,11 +1,11 @@
 // Replicas compact at different times, so a repair can put a compacted log together from two different states.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { DiskDamage } from "../../../src/sim/disk/damage.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { created, filled, HOUR_MS, leadWithNode3, retentionCluster } from "./aged-topic.js";
-import { COMPACTED, churn, reassign, send, storedValues, transactionalProducer } from "./compacted-topic.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { DiskDamage } from "../../../src/sim/disk/damage.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { created, filled, HOUR_MS, leadWithNode3, retentionCluster } from "./aged-topic.ts";
+import { COMPACTED, churn, reassign, send, storedValues, transactionalProducer } from "./compacted-topic.ts";
 
 const FIRST = "/data/t-0/00000000000000000000.log";
 

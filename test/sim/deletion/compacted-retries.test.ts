@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { filled, leadWithNode3, RECORDS, retentionCluster } from "./aged-topic.js";
-import { COMPACTED, churn, send, storedValues } from "./compacted-topic.js";
+import { filled, leadWithNode3, RECORDS, retentionCluster } from "./aged-topic.ts";
+import { COMPACTED, churn, send, storedValues } from "./compacted-topic.ts";
 
 test("a leader that has copied a compacted log recognizes the retries of all five batches in flight", () => {
   const cluster = filled(retentionCluster(), COMPACTED, 0);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { type Api, Apis, type ResponseOf } from "../../../src/core/protocol/apis.js";
-import type { Input } from "../../../src/core/protocol/schema.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { additionError, type Producer, partitionAddition } from "../story/transactions.js";
+import { type Api, Apis, type ResponseOf } from "../../../src/core/protocol/apis.ts";
+import type { Input } from "../../../src/core/protocol/schema.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { additionError, type Producer, partitionAddition } from "../story/transactions.ts";
 
 export const COMPACTED = {
   "cleanup.policy": "compact",

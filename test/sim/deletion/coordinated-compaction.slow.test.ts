@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { reportRetention } from "../../../src/admin/retention/retention.js";
-import { retentionText } from "../../../src/cli/retention/report-text.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { ALL_BROKERS } from "../story/topics.js";
-import { created, HOUR_MS, leadWithNode3, retentionCluster } from "./aged-topic.js";
-import { assertCompacted, COMPACTED, churn, reassign, send, storedValues, writeHistory } from "./compacted-topic.js";
+import { reportRetention } from "../../../src/admin/retention/retention.ts";
+import { retentionText } from "../../../src/cli/retention/report-text.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
+import { created, HOUR_MS, leadWithNode3, retentionCluster } from "./aged-topic.ts";
+import { assertCompacted, COMPACTED, churn, reassign, send, storedValues, writeHistory } from "./compacted-topic.ts";
 
 const PROPERTIES = {
   "transaction.state.log.num.partitions": "1",

@@ -1,7 +1,7 @@
-import { startMoves } from "../../../src/admin/reassignments/execution.js";
-import type { RetainedCopy } from "../../../src/core/storage/retained/retained-copy.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { SMALL_SEGMENTS, sendValues } from "./undo-steps.js";
+import { startMoves } from "../../../src/admin/reassignments/execution.ts";
+import type { RetainedCopy } from "../../../src/core/storage/retained/retained-copy.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { SMALL_SEGMENTS, sendValues } from "./undo-steps.ts";
 
 /** The kinds that an ordinary run can leave. */
 export const KINDS = ["deleted", "removed", "compacted", "spare", "stray", "set-aside", "cut-tail"] as const;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eraseRetained, findErasable, listRetained } from "../../../src/admin/retained-copies.js";
-import { KINDS, leaveCopy, secrets } from "./copies.js";
-import { undoCluster } from "./undo-steps.js";
+import { eraseRetained, findErasable, listRetained } from "../../../src/admin/retained-copies.ts";
+import { KINDS, leaveCopy, secrets } from "./copies.ts";
+import { undoCluster } from "./undo-steps.ts";
 
 test("the list has every kind of copy, and only those outside the undo can be erased one by one", async () => {
   const cluster = undoCluster();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StoryCluster } from "../story/cluster.js";
-import { consume, undoCluster, undoNewest, withTopic } from "./undo-steps.js";
+import type { StoryCluster } from "../story/cluster.ts";
+import { consume, undoCluster, undoNewest, withTopic } from "./undo-steps.ts";
 
 /** Delays a node's syncs below a directory, so that a response that does not wait for them overtakes them. */
 function slowDown(cluster: StoryCluster, id: number, directory: string): void {

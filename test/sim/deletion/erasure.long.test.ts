@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setRetentionHold } from "../../../src/admin/retention/retention.js";
-import { purgeKept } from "../../../src/admin/undo.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { filesWith } from "../../../src/sim/undo/erasure.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { WITH_TIERS } from "../story/options.js";
-import { storedSegments, TIERED } from "../story/tiers.js";
-import { ALL_BROKERS } from "../story/topics.js";
-import { HOUR_MS } from "./aged-topic.js";
-import { rebuildQuorum, untilIsr } from "./incidents.js";
-import { undoCluster, withTopic } from "./undo-steps.js";
+import { setRetentionHold } from "../../../src/admin/retention/retention.ts";
+import { purgeKept } from "../../../src/admin/undo.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { filesWith } from "../../../src/sim/undo/erasure.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { WITH_TIERS } from "../story/options.ts";
+import { storedSegments, TIERED } from "../story/tiers.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
+import { HOUR_MS } from "./aged-topic.ts";
+import { rebuildQuorum, untilIsr } from "./incidents.ts";
+import { undoCluster, withTopic } from "./undo-steps.ts";
 
 const MARKER = "a secret";
 const RECORDS = 25;

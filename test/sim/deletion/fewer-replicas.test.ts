@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startMoves } from "../../../src/admin/reassignments/execution.js";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { DiskDamage } from "../../../src/sim/disk/damage.js";
-import { StoryCluster } from "../story/cluster.js";
+import { startMoves } from "../../../src/admin/reassignments/execution.ts";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { DiskDamage } from "../../../src/sim/disk/damage.ts";
+import { StoryCluster } from "../story/cluster.ts";
 
 test("the replication factor is not lowered onto a replica with a bad batch until it is repaired", async () => {
   const cluster = new StoryCluster().boot();

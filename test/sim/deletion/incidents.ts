@@ -1,8 +1,8 @@
-import { readNode } from "../../../src/core/server/recovery/node-contents.js";
-import { followSurvivor, rebuildFrom } from "../../../src/core/server/recovery/quorum-rebuild.js";
-import type { RetainedCopy } from "../../../src/core/storage/retained/retained-copy.js";
-import { StoryCluster } from "../story/cluster.js";
-import type { StoryOptions } from "../story/options.js";
+import { readNode } from "../../../src/core/server/recovery/node-contents.ts";
+import { followSurvivor, rebuildFrom } from "../../../src/core/server/recovery/quorum-rebuild.ts";
+import type { RetainedCopy } from "../../../src/core/storage/retained/retained-copy.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import type { StoryOptions } from "../story/options.ts";
 
 /** Returns a running cluster that checks retention every second. */
 export function incidentCluster({ properties, ...options }: StoryOptions = {}): StoryCluster {

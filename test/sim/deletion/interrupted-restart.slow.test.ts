@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.js";
+import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.ts";
 
 /** Times after the skip, in ms, which fall between its steps: inventory, segments, snapshot and inventory again. */
 const DELAYS_MS = [0, 0.5, 1, 2, 4, 11, 21];

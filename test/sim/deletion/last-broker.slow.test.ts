@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { reportRetention } from "../../../src/admin/retention/retention.js";
-import { listUndoable } from "../../../src/admin/undo.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { StoryCluster } from "../story/cluster.js";
+import { reportRetention } from "../../../src/admin/retention/retention.ts";
+import { listUndoable } from "../../../src/admin/undo.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { StoryCluster } from "../story/cluster.ts";
 import {
   ALL_OFFSETS,
   filled,
@@ -13,7 +13,7 @@ import {
   RECORDS,
   readOffsets,
   retentionCluster,
-} from "./aged-topic.js";
+} from "./aged-topic.ts";
 
 const ONE_MINUTE = { "retention.ms": String(MINUTE_MS) };
 

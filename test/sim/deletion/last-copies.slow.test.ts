@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fetchHealth } from "../../../src/admin/broker-health.js";
-import { startMoves } from "../../../src/admin/reassignments/execution.js";
-import { surveyCluster } from "../../../src/admin/recovery/recovery.js";
-import { reportRetention } from "../../../src/admin/retention/retention.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { NO_UNDO, ROUND_MS } from "../story/options.js";
-import { storedSegments, TIERED, untilOffloaded } from "../story/tiers.js";
-import { incidentCluster, rebuildQuorum, setAsideOn, untilIsr } from "./incidents.js";
+import { fetchHealth } from "../../../src/admin/broker-health.ts";
+import { startMoves } from "../../../src/admin/reassignments/execution.ts";
+import { surveyCluster } from "../../../src/admin/recovery/recovery.ts";
+import { reportRetention } from "../../../src/admin/retention/retention.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { NO_UNDO, ROUND_MS } from "../story/options.ts";
+import { storedSegments, TIERED, untilOffloaded } from "../story/tiers.ts";
+import { incidentCluster, rebuildQuorum, setAsideOn, untilIsr } from "./incidents.ts";
 
 const BOTH_TIERS = { ...TIERED, "local.retention.bytes": "-2" };
 

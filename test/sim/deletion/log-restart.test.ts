@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StoryCluster } from "../story/cluster.js";
-import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.js";
+import type { StoryCluster } from "../story/cluster.ts";
+import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.ts";
 
 const END = 30;
 

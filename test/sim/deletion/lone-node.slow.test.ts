@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { DiskDamage } from "../../../src/sim/disk/damage.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { topicCreation } from "../story/topics.js";
-import { incidentCluster, untilIsr } from "./incidents.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { DiskDamage } from "../../../src/sim/disk/damage.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { topicCreation } from "../story/topics.ts";
+import { incidentCluster, untilIsr } from "./incidents.ts";
 
 const UNCLEAN = { "unclean.leader.election.enable": "true" };
 const DAY_MS = 86_400_000;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StoryCluster } from "../story/cluster.js";
+import type { StoryCluster } from "../story/cluster.ts";
 import {
   ALL_OFFSETS,
   fillDisk,
@@ -10,7 +10,7 @@ import {
   logStarts,
   readOffsets,
   retentionCluster,
-} from "./aged-topic.js";
+} from "./aged-topic.ts";
 
 const EXPIRES_SOON_MS = HOUR_MS - 30_000;
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MetadataImage } from "../../../src/core/metadata/image.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { BrokerLinks } from "../../../src/core/transactions/broker-links.js";
-import { StoryCluster } from "../story/cluster.js";
-import { produceRequest } from "../story/records.js";
+import type { MetadataImage } from "../../../src/core/metadata/image.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { BrokerLinks } from "../../../src/core/transactions/broker-links.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { produceRequest } from "../story/records.ts";
 
 test("a broker of another cluster writes nothing here, although it has the same ids and this address", () => {
   const cluster = new StoryCluster().open();

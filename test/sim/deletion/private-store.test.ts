@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { SimStore } from "../../../src/sim/tiers/sim-store.js";
-import { StoryCluster } from "../story/cluster.js";
-import { TIERED, untilOffloaded } from "../story/tiers.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { SimStore } from "../../../src/sim/tiers/sim-store.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { TIERED, untilOffloaded } from "../story/tiers.ts";
 
 test("a leader whose store is a private directory does not replace the segments in the shared one", () => {
   const cluster = new StoryCluster({ tiered: true });

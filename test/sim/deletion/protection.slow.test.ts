@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PeerLink } from "../../../src/core/client/peer-link.js";
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../../src/core/protocol/errors.js";
-import type { Input } from "../../../src/core/protocol/schema.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.js";
-import { type Changes, configChange } from "../story/topics.js";
-import { ALL_OFFSETS, filled, HOUR_MS, leadWithNode3, readOffsets, retentionCluster } from "./aged-topic.js";
+import { PeerLink } from "../../../src/core/client/peer-link.ts";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../../src/core/protocol/errors.ts";
+import type { Input } from "../../../src/core/protocol/schema.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.ts";
+import { type Changes, configChange } from "../story/topics.ts";
+import { ALL_OFFSETS, filled, HOUR_MS, leadWithNode3, readOffsets, retentionCluster } from "./aged-topic.ts";
 
 /** A topic's name, "" for all brokers, or a broker's id, with its changes. */
 type Change = readonly [name: string | number, changes: Changes];

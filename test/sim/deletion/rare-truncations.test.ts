@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { offsetName } from "../../../src/core/storage/files/file-names.js";
-import { OWN_FILES } from "../../../src/core/storage/files/own-files.js";
-import { SEGMENTS_PER_TURN } from "../../../src/core/storage/segment-lifecycle.js";
-import { DiskDamage } from "../../../src/sim/disk/damage.js";
-import { directoryCluster, moveHalfway, TO, throttle, untilIn, watchDisk, withLog } from "../directories.js";
-import { StoryCluster } from "../story/cluster.js";
-import { NO_UNDO, NOT_DURABLE } from "../story/options.js";
-import { TIERED, tieredCluster } from "../story/tiers.js";
-import { ALL_OFFSETS, filled, leadWithNode3, RECORDS, retentionCluster, writeAged } from "./aged-topic.js";
-import { SMALL_SEGMENTS } from "./undo-steps.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { offsetName } from "../../../src/core/storage/files/file-names.ts";
+import { OWN_FILES } from "../../../src/core/storage/files/own-files.ts";
+import { SEGMENTS_PER_TURN } from "../../../src/core/storage/segment-lifecycle.ts";
+import { DiskDamage } from "../../../src/sim/disk/damage.ts";
+import { directoryCluster, moveHalfway, TO, throttle, untilIn, watchDisk, withLog } from "../directories.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { NO_UNDO, NOT_DURABLE } from "../story/options.ts";
+import { TIERED, tieredCluster } from "../story/tiers.ts";
+import { ALL_OFFSETS, filled, leadWithNode3, RECORDS, retentionCluster, writeAged } from "./aged-topic.ts";
+import { SMALL_SEGMENTS } from "./undo-steps.ts";
 
 // Places that delete, but that random faults rarely reach (scripts/deletion-coverage.mjs).
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { filled, leadWithNode3, RECORDS, retentionCluster } from "./aged-topic.js";
-import { rebuildQuorum } from "./incidents.js";
+import { filled, leadWithNode3, RECORDS, retentionCluster } from "./aged-topic.ts";
+import { rebuildQuorum } from "./incidents.ts";
 
 test("after a rebuild from a node that had left the ISR, the most complete replica leads", () => {
   const cluster = filled(retentionCluster(), {}, 0);

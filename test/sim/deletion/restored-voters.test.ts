@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { restoredRecords } from "../../../src/backup/restored-records.js";
-import { formatNode } from "../../../src/core/server/format.js";
-import { StoryCluster } from "../story/cluster.js";
-import { filled, retentionCluster } from "./aged-topic.js";
+import { restoredRecords } from "../../../src/backup/restored-records.ts";
+import { formatNode } from "../../../src/core/server/format.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { filled, retentionCluster } from "./aged-topic.ts";
 
 /** Returns a cluster that has not run yet. These nodes have the metadata of a backup with the topic `t`. */
 function restoredOn(ids: readonly number[], seed: number): StoryCluster {

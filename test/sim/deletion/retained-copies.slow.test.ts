@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
-import { fetchHealth } from "../../../src/admin/broker-health.js";
-import { purgeKept, restoreKept } from "../../../src/admin/undo.js";
-import { readNotes } from "../../../src/core/metadata/undo-notes.js";
-import { purgeRecords } from "../../../src/core/metadata/undo-records.js";
-import { readRecords, splitBatches } from "../../../src/sim/workload/records.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { HOUR_MS } from "./aged-topic.js";
-import { copiesOf, KINDS, leaveCopy, secrets } from "./copies.js";
-import { EARLIER_COPIES } from "./earlier-copies.js";
-import { consume, leftovers, sendValues, undoCluster, undoEntries, undoNewest, untilErased } from "./undo-steps.js";
+import { fetchHealth } from "../../../src/admin/broker-health.ts";
+import { purgeKept, restoreKept } from "../../../src/admin/undo.ts";
+import { readNotes } from "../../../src/core/metadata/undo-notes.ts";
+import { purgeRecords } from "../../../src/core/metadata/undo-records.ts";
+import { readRecords, splitBatches } from "../../../src/sim/workload/records.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { HOUR_MS } from "./aged-topic.ts";
+import { copiesOf, KINDS, leaveCopy, secrets } from "./copies.ts";
+import { EARLIER_COPIES } from "./earlier-copies.ts";
+import { consume, leftovers, sendValues, undoCluster, undoEntries, undoNewest, untilErased } from "./undo-steps.ts";
 
 const NO_JOURNAL = { "holdfast.journal.bytes": "0" };
 

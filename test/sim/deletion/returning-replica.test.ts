@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { StoryCluster } from "../story/cluster.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { StoryCluster } from "../story/cluster.ts";
 
 const SMALL_SEGMENTS = { "internal.segment.bytes": "10000" };
 

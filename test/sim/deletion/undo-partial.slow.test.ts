@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { consume, SMALL_SEGMENTS, undoCluster, undoEntries, undoNewest } from "./undo-steps.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { consume, SMALL_SEGMENTS, undoCluster, undoEntries, undoNewest } from "./undo-steps.ts";
 
 // Tests that a restore of removed records says what it lacks.
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { listUndoable, purgeKept, restoreKept } from "../../../src/admin/undo.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { WITH_TIERS } from "../story/options.js";
-import { storedSegments, TIERED, untilOffloaded } from "../story/tiers.js";
-import { ALL_BROKERS } from "../story/topics.js";
-import { HOUR_MS } from "./aged-topic.js";
-import { untilIsr } from "./incidents.js";
+import { listUndoable, purgeKept, restoreKept } from "../../../src/admin/undo.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { WITH_TIERS } from "../story/options.ts";
+import { storedSegments, TIERED, untilOffloaded } from "../story/tiers.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
+import { HOUR_MS } from "./aged-topic.ts";
+import { untilIsr } from "./incidents.ts";
 import {
   beginTransaction,
   consume,
@@ -18,7 +18,7 @@ import {
   undoNewest,
   untilErased,
   withTopic,
-} from "./undo-steps.js";
+} from "./undo-steps.ts";
 
 // Tests `holdfast undo` for records that a request removes from a live topic.
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { productionParts, runScenario } from "../../../src/sim/index.js";
-import { again, fault } from "../../../src/sim/planted/focus.js";
-import { scenarioWithoutMoves } from "../../../src/sim/scenario.js";
-import { withTiers } from "../../../src/sim/tiers/tier-plan.js";
-import { withUndo } from "../../../src/sim/undo/undo-run.js";
+import { productionParts, runScenario } from "../../../src/sim/index.ts";
+import { again, fault } from "../../../src/sim/planted/focus.ts";
+import { scenarioWithoutMoves } from "../../../src/sim/scenario.ts";
+import { withTiers } from "../../../src/sim/tiers/tier-plan.ts";
+import { withUndo } from "../../../src/sim/undo/undo-run.ts";
 
 const crashing = withUndo(again(7000, (atMs, index) => [fault(atMs, "crash", { a: index })])(scenarioWithoutMoves(1)));
 

@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
-import { ProducerTransaction } from "../../../src/admin/records/producer-transaction.js";
+import { ProducerTransaction } from "../../../src/admin/records/producer-transaction.ts";
 import {
   listUndoable,
   type RestoreOptions,
   restoreKept,
   type UndoEntry,
   type UndoResult,
-} from "../../../src/admin/undo.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { encode } from "../../../src/core/protocol/codec.js";
-import { ConsumerProtocolSubscription } from "../../../src/core/protocol/consumer-protocol/subscription.js";
-import type { StoryCluster } from "../story/cluster.js";
-import type { Configs } from "../story/options.js";
-import type { WriteOptions } from "../story/records.js";
-import { coordinatorOf, TRANSACTIONAL } from "../story/transactions.js";
-import { HOUR_MS } from "./aged-topic.js";
-import { incidentCluster } from "./incidents.js";
+} from "../../../src/admin/undo.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { encode } from "../../../src/core/protocol/codec.ts";
+import { ConsumerProtocolSubscription } from "../../../src/core/protocol/consumer-protocol/subscription.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import type { Configs } from "../story/options.ts";
+import type { WriteOptions } from "../story/records.ts";
+import { coordinatorOf, TRANSACTIONAL } from "../story/transactions.ts";
+import { HOUR_MS } from "./aged-topic.ts";
+import { incidentCluster } from "./incidents.ts";
 
 export const SESSION_MS = 10_000;
 export const SMALL_SEGMENTS = { "internal.segment.bytes": "10000" };

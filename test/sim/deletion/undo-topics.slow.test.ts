@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterStatus } from "../../../src/admin/status.js";
-import { listUndoable, purgeKept } from "../../../src/admin/undo.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { WITH_TIERS } from "../story/options.js";
-import { storedSegments, TIERED, untilOffloaded } from "../story/tiers.js";
-import { ALL_BROKERS } from "../story/topics.js";
-import { coordinatorOf } from "../story/transactions.js";
-import { HOUR_MS } from "./aged-topic.js";
-import { untilIsr } from "./incidents.js";
+import { clusterStatus } from "../../../src/admin/status.ts";
+import { listUndoable, purgeKept } from "../../../src/admin/undo.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { WITH_TIERS } from "../story/options.ts";
+import { storedSegments, TIERED, untilOffloaded } from "../story/tiers.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
+import { coordinatorOf } from "../story/transactions.ts";
+import { HOUR_MS } from "./aged-topic.ts";
+import { untilIsr } from "./incidents.ts";
 import {
   beginTransaction,
   commit,
@@ -25,7 +25,7 @@ import {
   undoNewest,
   untilErased,
   withTopic,
-} from "./undo-steps.js";
+} from "./undo-steps.ts";
 
 // Tests `holdfast undo` for deleted topics.
 

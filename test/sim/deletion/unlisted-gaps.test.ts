@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batchBytes } from "../../../src/core/protocol/records/batch.js";
-import { offsetName } from "../../../src/core/storage/files/file-names.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.js";
-import { ALL_OFFSETS, filled, HOUR_MS, leadWithNode3, logStarts, readOffsets, retentionCluster } from "./aged-topic.js";
+import { batchBytes } from "../../../src/core/protocol/records/batch.ts";
+import { offsetName } from "../../../src/core/storage/files/file-names.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.ts";
+import { ALL_OFFSETS, filled, HOUR_MS, leadWithNode3, logStarts, readOffsets, retentionCluster } from "./aged-topic.ts";
 
 // Without an inventory, a segment that is lost or cut looks like the work of compaction or retention.
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StoryCluster } from "../story/cluster.js";
+import { StoryCluster } from "../story/cluster.ts";
 
 const VOTERS = "controller.quorum.voters";
 const THREE_VOTERS = "1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093";

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import { DIRECTORY_LOST } from "../../../src/core/base/uuid.js";
-import { BrokerSessions } from "../../../src/core/metadata/controller/broker-sessions.js";
-import { fenceBrokers } from "../../../src/core/metadata/controller/brokers.js";
-import { incrementalAlterConfigs, SET } from "../../../src/core/metadata/controller/configs.js";
-import { electLeaders, rebalanceLeaders } from "../../../src/core/metadata/controller/elections.js";
-import type { HandlerScope } from "../../../src/core/metadata/controller/handler.js";
-import { UNLIMITED } from "../../../src/core/metadata/controller/mutation-quota.js";
-import type { ReplicaReport } from "../../../src/core/metadata/controller/replica-evidence.js";
-import { ControllerState } from "../../../src/core/metadata/controller/state.js";
-import { HANDLERS, registration, TestCluster, testUuid } from "../../../src/core/metadata/controller.test.support.js";
-import { ConfigResource, configKey, type PartitionImage, RECOVERED } from "../../../src/core/metadata/image.js";
-import { type Api, Apis } from "../../../src/core/protocol/apis.js";
-import type { MetadataRecord } from "../../../src/core/protocol/metadata-records.js";
+import { DIRECTORY_LOST } from "../../../src/core/base/uuid.ts";
+import { BrokerSessions } from "../../../src/core/metadata/controller/broker-sessions.ts";
+import { fenceBrokers } from "../../../src/core/metadata/controller/brokers.ts";
+import { incrementalAlterConfigs, SET } from "../../../src/core/metadata/controller/configs.ts";
+import { electLeaders, rebalanceLeaders } from "../../../src/core/metadata/controller/elections.ts";
+import type { HandlerScope } from "../../../src/core/metadata/controller/handler.ts";
+import { UNLIMITED } from "../../../src/core/metadata/controller/mutation-quota.ts";
+import type { ReplicaReport } from "../../../src/core/metadata/controller/replica-evidence.ts";
+import { ControllerState } from "../../../src/core/metadata/controller/state.ts";
+import { HANDLERS, registration, TestCluster, testUuid } from "../../../src/core/metadata/controller.test.support.ts";
+import { ConfigResource, configKey, type PartitionImage, RECOVERED } from "../../../src/core/metadata/image.ts";
+import { type Api, Apis } from "../../../src/core/protocol/apis.ts";
+import type { MetadataRecord } from "../../../src/core/protocol/metadata-records.ts";
 
 export const BROKERS: readonly number[] = [1, 2, 3];
 

@@ -1,9 +1,9 @@
-import { BROKERS, ExploredController } from "./controller.js";
-import type { Invariant } from "./invariants.js";
-import { PRODUCT_RULES, type Rules } from "./rules.js";
-import { keyOf, withoutBadDisk } from "./state-key.js";
-import { type Bounds, faults, freeSteps, REBALANCE, type Step } from "./steps.js";
-import { World } from "./world.js";
+import { BROKERS, ExploredController } from "./controller.ts";
+import type { Invariant } from "./invariants.ts";
+import { PRODUCT_RULES, type Rules } from "./rules.ts";
+import { keyOf, withoutBadDisk } from "./state-key.ts";
+import { type Bounds, faults, freeSteps, REBALANCE, type Step } from "./steps.ts";
+import { World } from "./world.ts";
 
 export interface Exploration {
   readonly states: number;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { explore } from "./explore.js";
-import { hasCompleteLeader, keepsRecords } from "./invariants.js";
-import { PRODUCT_RULES, type Rules } from "./rules.js";
-import { AHEAD, assertNoViolation, CONFIGS, SMALL_SEARCHES } from "./searches.js";
+import { explore } from "./explore.ts";
+import { hasCompleteLeader, keepsRecords } from "./invariants.ts";
+import { PRODUCT_RULES, type Rules } from "./rules.ts";
+import { AHEAD, assertNoViolation, CONFIGS, SMALL_SEARCHES } from "./searches.ts";
 
 test("no history loses a committed record, waits needlessly or leaves a follower behind", (t) => {
   for (const search of SMALL_SEARCHES) assertNoViolation(t, search);

@@ -1,7 +1,7 @@
-import { NO_LEADER } from "../../../src/core/metadata/image.js";
-import { holdersOf } from "../../../src/core/metadata/partition.js";
-import { BROKERS } from "./controller.js";
-import { startsWith, type World } from "./world.js";
+import { NO_LEADER } from "../../../src/core/metadata/image.ts";
+import { holdersOf } from "../../../src/core/metadata/partition.ts";
+import { BROKERS } from "./controller.ts";
+import { startsWith, type World } from "./world.ts";
 
 /** Returns what is wrong with a state; null if nothing is. */
 export type Invariant = (world: World) => string | null;

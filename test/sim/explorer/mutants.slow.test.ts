@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
 import { test } from "node:test";
-import { mutantsOf } from "./mutants.js";
+import { mutantsOf } from "./mutants.ts";
 
 const CORE = new URL("../../../src/core/", import.meta.url);
 const CONTROLLER_TESTS = [
@@ -34,7 +35,7 @@ const RULES: readonly (readonly [string, RegExp, readonly string[], string?])[] 
 function firstFailure(module: URL, source: string, files: readonly URL[], pattern = "."): string | null {
   const program = [
     'import { register } from "node:module";',
-    `register(${JSON.stringify(new URL("mutant-hooks.js", import.meta.url))});`,
+    `register(${JSON.stringify(new URL("mutant-hooks.ts", import.meta.url))});`,
     ...files.map((file) => `await import(${JSON.stringify(file)});`),
   ].join("\n");
   const env = { MUTANT_URL: module.href, MUTANT_SOURCE: source };
@@ -44,11 +45,11 @@ function firstFailure(module: URL, source: string, files: readonly URL[], patter
 }
 
 for (const [path, names, unitTests, folder = "."] of RULES) {
-  const module = new URL(`${path}.js`, CORE);
-  const original = readFileSync(module, "utf8");
+  const module = new URL(`${path}.ts`, CORE);
+  const original = stripTypeScriptTypes(readFileSync(module, "utf8"));
   const mutants = [...mutantsOf(original, names)];
-  const files = unitTests.map((each) => new URL(`${each}.test.js`, CORE));
-  const explorer = [new URL(`${folder}/explorer.slow.test.js`, import.meta.url)];
+  const files = unitTests.map((each) => new URL(`${each}.test.ts`, CORE));
+  const explorer = [new URL(`${folder}/explorer.slow.test.ts`, import.meta.url)];
 
   test(`${path} has conditions, and passes its tests unchanged`, () => {
     assert.ok(mutants.length > 0);

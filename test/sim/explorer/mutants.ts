@@ -18,7 +18,7 @@ interface SyntaxNode {
 
 const COMPARISON = /^([<>]=?|[=!]==)$/;
 
-/** Yields the mutants of those top-level declarations in a compiled module whose names match. */
+/** Yields the mutants of those top-level declarations in a module without types whose names match. */
 export function* mutantsOf(source: string, names: RegExp): Iterable<Mutant> {
   const textOf = ({ start, end }: SyntaxNode): string => source.slice(start, end);
 

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { reportRetention } from "../../../src/admin/retention/retention.js";
-import { clusterStatus } from "../../../src/admin/status.js";
-import { retentionText } from "../../../src/cli/retention/report-text.js";
-import { incidentCluster } from "../deletion/incidents.js";
-import type { StoryCluster } from "../story/cluster.js";
-import type { StoryOptions } from "../story/options.js";
+import { reportRetention } from "../../../src/admin/retention/retention.ts";
+import { clusterStatus } from "../../../src/admin/status.ts";
+import { retentionText } from "../../../src/cli/retention/report-text.ts";
+import { incidentCluster } from "../deletion/incidents.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import type { StoryOptions } from "../story/options.ts";
 
 function withRecords(options: StoryOptions = {}): StoryCluster {
   const cluster = incidentCluster(options);

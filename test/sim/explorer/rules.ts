@@ -1,5 +1,5 @@
-import { countedEnd } from "../../../src/core/replication/replica-rules.js";
-import { directoryVerdict } from "../../../src/core/storage/directories/directory-verdict.js";
+import { countedEnd } from "../../../src/core/replication/replica-rules.ts";
+import { directoryVerdict } from "../../../src/core/storage/directories/directory-verdict.ts";
 
 /** A crash is a kill, a power loss or a failed volume. */
 export type Stop = "clean" | "crash";

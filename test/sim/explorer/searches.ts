@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
-import { explore } from "./explore.js";
+import { explore } from "./explore.ts";
 import {
   followersCatchUp,
   hasCompleteElr,
@@ -9,8 +9,8 @@ import {
   keepsRecords,
   keepsWitnessedRecords,
   waitsOnlyAsDocumented,
-} from "./invariants.js";
-import type { Bounds } from "./steps.js";
+} from "./invariants.ts";
+import type { Bounds } from "./steps.ts";
 
 export interface Search extends Bounds {
   readonly name: string;

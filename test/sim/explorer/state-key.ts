@@ -1,7 +1,7 @@
-import { DIRECTORY_LOST } from "../../../src/core/base/uuid.js";
-import { NO_LEADER, type PartitionImage } from "../../../src/core/metadata/image.js";
-import { BROKERS } from "./controller.js";
-import type { Records, World } from "./world.js";
+import { DIRECTORY_LOST } from "../../../src/core/base/uuid.ts";
+import { NO_LEADER, type PartitionImage } from "../../../src/core/metadata/image.ts";
+import { BROKERS } from "./controller.ts";
+import type { Records, World } from "./world.ts";
 
 /**
  * Returns a string that is equal only for states with the same futures. It ignores the brokers' ids, and all but the

@@ -1,7 +1,7 @@
-import { holdersOf } from "../../../src/core/metadata/partition.js";
-import { BROKERS, type Request } from "./controller.js";
-import type { Standing, Stop } from "./rules.js";
-import { type Records, startsWith, type World } from "./world.js";
+import { holdersOf } from "../../../src/core/metadata/partition.ts";
+import { BROKERS, type Request } from "./controller.ts";
+import type { Standing, Stop } from "./rules.ts";
+import { type Records, startsWith, type World } from "./world.ts";
 
 export interface Bounds {
   readonly records: number;

@@ -1,18 +1,18 @@
-import { DIRECTORY_LOST } from "../../../src/core/base/uuid.js";
-import { NO_LEADER, type PartitionImage, RECOVERING } from "../../../src/core/metadata/image.js";
-import { directoryOf, isEligible } from "../../../src/core/metadata/partition.js";
-import { divergingOffset } from "../../../src/core/replication/fetcher/follower-log.js";
+import { DIRECTORY_LOST } from "../../../src/core/base/uuid.ts";
+import { NO_LEADER, type PartitionImage, RECOVERING } from "../../../src/core/metadata/image.ts";
+import { directoryOf, isEligible } from "../../../src/core/metadata/partition.ts";
+import { divergingOffset } from "../../../src/core/replication/fetcher/follower-log.ts";
 import {
   divergenceAction,
   hasAllCommitted,
   mustReport,
   mustResign,
   nextHighWatermark,
-} from "../../../src/core/replication/replica-rules.js";
-import { LeaderEpochs } from "../../../src/core/storage/leader-epochs.js";
-import type { Log } from "../../../src/core/storage/log.js";
-import { BROKERS, type Evidence, type ExploredController, type Metadata, type Request } from "./controller.js";
-import type { Rules, Standing, Stop } from "./rules.js";
+} from "../../../src/core/replication/replica-rules.ts";
+import { LeaderEpochs } from "../../../src/core/storage/leader-epochs.ts";
+import type { Log } from "../../../src/core/storage/log.ts";
+import { BROKERS, type Evidence, type ExploredController, type Metadata, type Request } from "./controller.ts";
+import type { Rules, Standing, Stop } from "./rules.ts";
 
 /** The leader epoch of each record. Epoch and offset identify a record. */
 export type Records = readonly number[];

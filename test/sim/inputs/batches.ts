@@ -1,7 +1,7 @@
-import { crc32c } from "../../../src/core/base/crc32c.js";
-import type { CodecId } from "../../../src/core/ports/index.js";
-import { CODEC_MASK } from "../../../src/core/protocol/records/batch.js";
-import { compressRecords } from "../../../src/core/protocol/records/compression.js";
+import { crc32c } from "../../../src/core/base/crc32c.ts";
+import type { CodecId } from "../../../src/core/ports/index.ts";
+import { CODEC_MASK } from "../../../src/core/protocol/records/batch.ts";
+import { compressRecords } from "../../../src/core/protocol/records/compression.ts";
 import {
   array,
   bytes,
@@ -12,9 +12,9 @@ import {
   int64,
   message,
   type Value,
-} from "../../../src/core/protocol/schema.js";
-import { SIM_COMPRESSION } from "../../../src/sim/ports.js";
-import { Draft, Output } from "./raw-encoder.js";
+} from "../../../src/core/protocol/schema.ts";
+import { SIM_COMPRESSION } from "../../../src/sim/ports.ts";
+import { Draft, Output } from "./raw-encoder.ts";
 
 const nullableBytes = bytes("0+", { nullable: "0+" });
 

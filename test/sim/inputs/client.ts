@@ -1,12 +1,12 @@
-import type { SeededRandom } from "../../../src/core/base/random.js";
-import type { Connection, ConnectionHandler, Network } from "../../../src/core/ports/index.js";
-import type { Api, RequestOf, ResponseOf } from "../../../src/core/protocol/apis.js";
-import { decodeResponse, FrameReader } from "../../../src/core/protocol/frames.js";
-import { RequestHeader } from "../../../src/core/protocol/header/request-header.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { mutate, STRINGS } from "./edge-values.js";
-import { type InputTarget, PORTS } from "./input-target.js";
-import { Draft, Output } from "./raw-encoder.js";
+import type { SeededRandom } from "../../../src/core/base/random.ts";
+import type { Connection, ConnectionHandler, Network } from "../../../src/core/ports/index.ts";
+import type { Api, RequestOf, ResponseOf } from "../../../src/core/protocol/apis.ts";
+import { decodeResponse, FrameReader } from "../../../src/core/protocol/frames.ts";
+import { RequestHeader } from "../../../src/core/protocol/header/request-header.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { mutate, STRINGS } from "./edge-values.ts";
+import { type InputTarget, PORTS } from "./input-target.ts";
+import { Draft, Output } from "./raw-encoder.ts";
 
 /** Virtual time after which the client leaves a request waiting, and continues on a new connection. */
 const PATIENCE_MS = 150;

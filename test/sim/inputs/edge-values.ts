@@ -1,9 +1,9 @@
-import type { SeededRandom } from "../../../src/core/base/random.js";
-import type { ConfigDefinition } from "../../../src/core/config/definition.js";
-import type { FieldLayout, StructLayout } from "../../../src/core/protocol/layout.js";
-import type { Field } from "../../../src/core/protocol/schema.js";
-import { MAX_TEXT_BYTES } from "../../../src/core/protocol/text.js";
-import { copyStruct, Draft, NOT_UTF8, type Struct } from "./raw-encoder.js";
+import type { SeededRandom } from "../../../src/core/base/random.ts";
+import type { ConfigDefinition } from "../../../src/core/config/definition.ts";
+import type { FieldLayout, StructLayout } from "../../../src/core/protocol/layout.ts";
+import type { Field } from "../../../src/core/protocol/schema.ts";
+import { MAX_TEXT_BYTES } from "../../../src/core/protocol/text.ts";
+import { copyStruct, Draft, NOT_UTF8, type Struct } from "./raw-encoder.ts";
 
 const INT16 = [-32768, -2, -1, 0, 1, 32766, 32767];
 const INT32 = [-(2 ** 31), -2, -1, 0, 1, 32768, 2 ** 31 - 2, 2 ** 31 - 1];

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { Decoder } from "../../../src/core/protocol/codec.js";
-import { compileDecode } from "../../../src/core/protocol/compile-decode.js";
-import { BatchFilter, type FilterSettings } from "../../../src/core/storage/compaction/batch-filter.js";
-import { replaceMethod } from "../../../src/sim/planted/plant.js";
-import { produce } from "./conversations/records.js";
-import { extremeTopic } from "./conversations/topics.js";
-import { start } from "./run.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { Decoder } from "../../../src/core/protocol/codec.ts";
+import { compileDecode } from "../../../src/core/protocol/compile-decode.ts";
+import { BatchFilter, type FilterSettings } from "../../../src/core/storage/compaction/batch-filter.ts";
+import { replaceMethod } from "../../../src/sim/planted/plant.ts";
+import { produce } from "./conversations/records.ts";
+import { extremeTopic } from "./conversations/topics.ts";
+import { start } from "./run.ts";
 
 // Each search holds only one kind of conversation, which saves time.
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { Resource, setConfigs } from "./conversations/configs.js";
-import { produce } from "./conversations/records.js";
-import { isAccepted } from "./input-target.js";
-import { start } from "./run.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { Resource, setConfigs } from "./conversations/configs.ts";
+import { produce } from "./conversations/records.ts";
+import { isAccepted } from "./input-target.ts";
+import { start } from "./run.ts";
 
 // Inputs that a sample of seeds may lack. Every wait throws if a node stops or contains an error.
 

@@ -1,5 +1,5 @@
-import { INT64_MAX } from "../../../src/core/base/bytes.js";
-import { uuidToBytes } from "../../../src/core/base/uuid.js";
+import { INT64_MAX } from "../../../src/core/base/bytes.ts";
+import { uuidToBytes } from "../../../src/core/base/uuid.ts";
 import {
   defaultValue,
   type FieldLayout,
@@ -7,8 +7,8 @@ import {
   getLayout,
   isDefault,
   type StructLayout,
-} from "../../../src/core/protocol/layout.js";
-import type { Field, Input, Schema } from "../../../src/core/protocol/schema.js";
+} from "../../../src/core/protocol/layout.ts";
+import type { Field, Input, Schema } from "../../../src/core/protocol/schema.ts";
 
 // Unlike the broker's encoder, this one writes every int64 exactly, and strings that are not UTF-8.
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { runInNewContext } from "node:vm";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { brokerDefinitions } from "../../../src/core/config/catalogue.js";
-import type { Api } from "../../../src/core/protocol/apis.js";
-import type { Configs } from "../story/options.js";
-import { type ApiCount, Client } from "./client.js";
-import { brokerConfigs, quotas, telemetry, topicConfigs } from "./conversations/configs.js";
-import { describeEverything, describeGroups } from "./conversations/descriptions.js";
-import { classicGroup, consumerGroup, simpleConsumer, streamsGroup } from "./conversations/groups.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { brokerDefinitions } from "../../../src/core/config/catalogue.ts";
+import type { Api } from "../../../src/core/protocol/apis.ts";
+import type { Configs } from "../story/options.ts";
+import { type ApiCount, Client } from "./client.ts";
+import { brokerConfigs, quotas, telemetry, topicConfigs } from "./conversations/configs.ts";
+import { describeEverything, describeGroups } from "./conversations/descriptions.ts";
+import { classicGroup, consumerGroup, simpleConsumer, streamsGroup } from "./conversations/groups.ts";
 import {
   anotherBroker,
   anotherController,
@@ -16,13 +16,13 @@ import {
   forwarding,
   observer,
   voterChanges,
-} from "./conversations/nodes.js";
-import { produceAndRead, transaction } from "./conversations/records.js";
-import { acls, delegationTokens, logIn, users } from "./conversations/security.js";
-import { shareGroup, shareState } from "./conversations/shares.js";
-import { extremeTopic, setUp, topicLifecycle, undo } from "./conversations/topics.js";
-import { abbreviate, configExtremes } from "./edge-values.js";
-import { InputTarget, isAccepted, PORTS } from "./input-target.js";
+} from "./conversations/nodes.ts";
+import { produceAndRead, transaction } from "./conversations/records.ts";
+import { acls, delegationTokens, logIn, users } from "./conversations/security.ts";
+import { shareGroup, shareState } from "./conversations/shares.ts";
+import { extremeTopic, setUp, topicLifecycle, undo } from "./conversations/topics.ts";
+import { abbreviate, configExtremes } from "./edge-values.ts";
+import { InputTarget, isAccepted, PORTS } from "./input-target.ts";
 
 type Conversation = (c: Client) => void;
 

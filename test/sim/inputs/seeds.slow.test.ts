@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis } from "../../../src/core/protocol/apis.js";
-import type { ApiCount } from "./client.js";
-import { runSeed, SEEDS_FOR_ALL_CONFIGS } from "./run.js";
+import { type Api, Apis } from "../../../src/core/protocol/apis.ts";
+import type { ApiCount } from "./client.ts";
+import { runSeed, SEEDS_FOR_ALL_CONFIGS } from "./run.ts";
 
 // HOLDFAST_INPUT_SEED      the first seed; by itself, the only one
 // HOLDFAST_INPUT_REQUESTS  the number of requests after which no further seed starts

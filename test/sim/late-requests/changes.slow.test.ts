@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { errorName } from "../../../src/core/protocol/errors.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { topicCreation } from "../story/topics.js";
-import { create, deliver, keep, lateCluster, lead, remove, testRule } from "./late-requests.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { errorName } from "../../../src/core/protocol/errors.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { topicCreation } from "../story/topics.ts";
+import { create, deliver, keep, lateCluster, lead, remove, testRule } from "./late-requests.ts";
 
 testRule("age", "a forwarded deletion that has timed out spares a new topic with the same name", "kept", () => {
   const cluster = lateCluster();

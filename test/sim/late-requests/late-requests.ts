@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis } from "../../../src/core/protocol/apis.js";
-import { StampCheck } from "../../../src/core/server/front/stamp-check.js";
-import type { KeptRequest, RequestTrap } from "../../../src/sim/network/lateness.js";
-import { replaceMethod } from "../../../src/sim/planted/plant.js";
-import { StoryCluster } from "../story/cluster.js";
-import type { Configs } from "../story/options.js";
-import { topicCreation } from "../story/topics.js";
+import { type Api, Apis } from "../../../src/core/protocol/apis.ts";
+import { StampCheck } from "../../../src/core/server/front/stamp-check.ts";
+import type { KeptRequest, RequestTrap } from "../../../src/sim/network/lateness.ts";
+import { replaceMethod } from "../../../src/sim/planted/plant.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import type { Configs } from "../story/options.ts";
+import { topicCreation } from "../story/topics.ts";
 
 /** Returns the running controller 1 and brokers 2 to 4, with a proxy between them that hides resets. */
 export function lateCluster(properties: Configs = {}): StoryCluster {

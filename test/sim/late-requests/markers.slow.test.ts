@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { addPartition } from "../story/transactions.js";
-import { create, deliver, keep, lateCluster, lead, remove, testRule } from "./late-requests.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { addPartition } from "../story/transactions.ts";
+import { create, deliver, keep, lateCluster, lead, remove, testRule } from "./late-requests.ts";
 
 const STATE = "__transaction_state";
 const OFFSETS = "__consumer_offsets";

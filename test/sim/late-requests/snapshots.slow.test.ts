@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { StoryCluster } from "../story/cluster.js";
-import { keep } from "./late-requests.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { keep } from "./late-requests.ts";
 
 test("a broker returns to the quorum's leader after a reset during its download of a metadata snapshot", () => {
   const properties = {

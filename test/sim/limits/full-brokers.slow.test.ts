@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { FILLER_CONFIGS, FILLERS, fill, PARTITIONS, range, StateClient, TOPIC } from "../../support/state/fillers.js";
-import { StoryCluster } from "../story/cluster.js";
-import { NOT_DURABLE } from "../story/options.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { FILLER_CONFIGS, FILLERS, fill, PARTITIONS, range, StateClient, TOPIC } from "../../support/state/fillers.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { NOT_DURABLE } from "../story/options.ts";
 
 const LIMIT = "holdfast.memory.limit.bytes";
 const REPORT_MS = 8000;

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { listUndoable } from "../../../src/admin/undo.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { SharePartition } from "../../../src/core/shares/share-partition.js";
-import { batchOf } from "../../../src/core/storage/testing/batches.js";
-import { chooseGroups, chooseSharePartitions } from "../../../src/runtime/metrics/group-choice.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { StoryCluster } from "../story/cluster.js";
-import { NOT_DURABLE } from "../story/options.js";
-import { ALL_BROKERS } from "../story/topics.js";
+import { listUndoable } from "../../../src/admin/undo.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { SharePartition } from "../../../src/core/shares/share-partition.ts";
+import { batchOf } from "../../../src/core/storage/testing/batches.ts";
+import { chooseGroups, chooseSharePartitions } from "../../../src/runtime/metrics/group-choice.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { NOT_DURABLE } from "../story/options.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
 
 const SMALL = { "holdfast.memory.limit.bytes": String(256 << 20), "offsets.topic.replication.factor": "1" };
 const JOBS = 600;

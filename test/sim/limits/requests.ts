@@ -1,9 +1,9 @@
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { randomUuid } from "../../../src/core/base/uuid.js";
-import { buildBatch } from "../../../src/core/protocol/records/builder.js";
-import { type Field, type Fields, INT64_MAX, type Primitive, versionRange } from "../../../src/core/protocol/schema.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { SIM_CODECS } from "../../../src/sim/ports.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { randomUuid } from "../../../src/core/base/uuid.ts";
+import { buildBatch } from "../../../src/core/protocol/records/builder.ts";
+import { type Field, type Fields, INT64_MAX, type Primitive, versionRange } from "../../../src/core/protocol/schema.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { SIM_CODECS } from "../../../src/sim/ports.ts";
 
 // Builds requests from the protocol's schemas. A request is plausible, so that it gets past the first
 // checks, except for one field.

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { PeerLink } from "../../../src/core/client/peer-link.js";
-import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../../src/core/metadata/acls.js";
-import { type Api, Apis, type ListenerKind } from "../../../src/core/protocol/apis.js";
-import { StoryCluster } from "../story/cluster.js";
-import { coordinatorOf } from "../story/transactions.js";
-import { buildRequest, type Known, TOPIC, type Variation } from "./requests.js";
+import { PeerLink } from "../../../src/core/client/peer-link.ts";
+import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../../src/core/metadata/acls.ts";
+import { type Api, Apis, type ListenerKind } from "../../../src/core/protocol/apis.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { coordinatorOf } from "../story/transactions.ts";
+import { buildRequest, type Known, TOPIC, type Variation } from "./requests.ts";
 
 const PORTS = { broker: 9092, controller: 9093 };
 /** Longer than the timeouts in a plausible request. */

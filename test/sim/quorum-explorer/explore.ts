@@ -1,6 +1,6 @@
-import { Protocol } from "./protocol.js";
-import { emptyWorld, format, idsOf, type Search, stepsOf } from "./steps.js";
-import { describe, PRODUCT_RULES, type Rules, stateOf, type World } from "./world.js";
+import { Protocol } from "./protocol.ts";
+import { emptyWorld, format, idsOf, type Search, stepsOf } from "./steps.ts";
+import { describe, PRODUCT_RULES, type Rules, stateOf, type World } from "./world.ts";
 
 export interface Exploration {
   readonly states: number;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { explore } from "./explore.js";
-import { GROW, REPLACE, SMALL, testSearches } from "./searches.js";
-import type { Search } from "./steps.js";
-import { PRODUCT_RULES, type Rules } from "./world.js";
+import { explore } from "./explore.ts";
+import { GROW, REPLACE, SMALL, testSearches } from "./searches.ts";
+import type { Search } from "./steps.ts";
+import { PRODUCT_RULES, type Rules } from "./world.ts";
 
 testSearches(SMALL);
 

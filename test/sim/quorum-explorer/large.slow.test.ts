@@ -1,3 +1,3 @@
-import { LARGE, testSearches } from "./searches.js";
+import { LARGE, testSearches } from "./searches.ts";
 
 testSearches(LARGE);

@@ -1,6 +1,6 @@
 // What the controllers do. A request and its response are one step. Every decision is the product's.
-import { Leader } from "../../../src/core/raft/states/leader.js";
-import type { VoterSet } from "../../../src/core/raft/voters/voter-set.js";
+import { Leader } from "../../../src/core/raft/states/leader.ts";
+import type { VoterSet } from "../../../src/core/raft/voters/voter-set.ts";
 import {
   type CallerVerdict,
   CONDUCT_RULES,
@@ -10,7 +10,7 @@ import {
   type LogPosition,
   type PollFacts,
   type VoterView,
-} from "../../../src/core/raft/voters/voter-verdict.js";
+} from "../../../src/core/raft/voters/voter-verdict.ts";
 import {
   aloneSinceOf,
   changed,
@@ -31,7 +31,7 @@ import {
   votersOf,
   votersOffsetOf,
   type World,
-} from "./world.js";
+} from "./world.ts";
 
 export class Protocol {
   readonly world: World;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { explore } from "./explore.js";
-import type { Search } from "./steps.js";
+import { explore } from "./explore.ts";
+import type { Search } from "./steps.ts";
 
 export const GROW = { founders: [1], plan: ["add 2", "add 3"] } as const;
 export const REPLACE = { founders: [1, 2, 3], plan: ["add 4", "remove 3"] } as const;

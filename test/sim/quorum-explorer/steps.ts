@@ -1,8 +1,8 @@
 // Everything that may happen next: the controllers' own steps, the operator's plan, and one disk fault.
-import { ZERO_UUID } from "../../../src/core/base/uuid.js";
-import type { VoterSet } from "../../../src/core/raft/voters/voter-set.js";
-import { type FileFacts, isOnlyVoter } from "../../../src/core/raft/voters/voter-verdict.js";
-import type { Protocol } from "./protocol.js";
+import { ZERO_UUID } from "../../../src/core/base/uuid.ts";
+import type { VoterSet } from "../../../src/core/raft/voters/voter-set.ts";
+import { type FileFacts, isOnlyVoter } from "../../../src/core/raft/voters/voter-verdict.ts";
+import type { Protocol } from "./protocol.ts";
 import {
   changed,
   endOf,
@@ -19,7 +19,7 @@ import {
   votersOf,
   votersOffsetOf,
   World,
-} from "./world.js";
+} from "./world.ts";
 
 export type Change = "upgrade" | `add ${number}` | `remove ${number}`;
 

@@ -1,7 +1,7 @@
 // The state of a few controllers, and what the product's rules read from it.
-import { ZERO_UUID } from "../../../src/core/base/uuid.js";
-import { KRAFT_VERSIONS, type ReplicaKey, VoterSet } from "../../../src/core/raft/voters/voter-set.js";
-import * as verdicts from "../../../src/core/raft/voters/voter-verdict.js";
+import { ZERO_UUID } from "../../../src/core/base/uuid.ts";
+import { KRAFT_VERSIONS, type ReplicaKey, VoterSet } from "../../../src/core/raft/voters/voter-set.ts";
+import * as verdicts from "../../../src/core/raft/voters/voter-verdict.ts";
 import {
   isAhead,
   isOnlyVoter,
@@ -11,7 +11,7 @@ import {
   type StandingState,
   type VoterFacts,
   type VoterView,
-} from "../../../src/core/raft/voters/voter-verdict.js";
+} from "../../../src/core/raft/voters/voter-verdict.ts";
 
 export type Rules = Pick<
   typeof verdicts,

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { ReadRecord } from "../../../src/sim/workload/records.js";
-import { StoryCluster } from "../story/cluster.js";
-import type { Configs } from "../story/options.js";
-import type { WriteOptions, Written } from "../story/records.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { ReadRecord } from "../../../src/sim/workload/records.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import type { Configs } from "../story/options.ts";
+import type { WriteOptions, Written } from "../story/records.ts";
 
 export const OFFSETS = "__consumer_offsets";
 export const TRANSACTIONS = "__transaction_state";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis, type RequestOf } from "../../../src/core/protocol/apis.js";
-import { encode } from "../../../src/core/protocol/codec.js";
-import { ConsumerProtocolSubscription } from "../../../src/core/protocol/consumer-protocol/subscription.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { commitOffset, compact, coordinatedCluster, moveTo, OFFSETS, offsetOf } from "./coordinators.js";
-import { StoryProducer } from "./story-producer.js";
+import { Apis, type RequestOf } from "../../../src/core/protocol/apis.ts";
+import { encode } from "../../../src/core/protocol/codec.ts";
+import { ConsumerProtocolSubscription } from "../../../src/core/protocol/consumer-protocol/subscription.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { commitOffset, compact, coordinatedCluster, moveTo, OFFSETS, offsetOf } from "./coordinators.ts";
+import { StoryProducer } from "./story-producer.ts";
 
 type Heartbeat = RequestOf<typeof Apis.ConsumerGroupHeartbeat>;
 

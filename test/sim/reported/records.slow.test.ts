@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/core/base/random.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { type ReadRecord, readRecords } from "../../../src/sim/workload/records.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { WITH_TIERS } from "../story/options.js";
-import { TIERED, untilOffloaded } from "../story/tiers.js";
+import { SeededRandom } from "../../../src/core/base/random.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { type ReadRecord, readRecords } from "../../../src/sim/workload/records.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { WITH_TIERS } from "../story/options.ts";
+import { TIERED, untilOffloaded } from "../story/tiers.ts";
 import {
   compact,
   coordinatedCluster,
@@ -17,8 +17,8 @@ import {
   tryWriteKeyed,
   valuesOf,
   writeKeyed,
-} from "./coordinators.js";
-import { StoryProducer } from "./story-producer.js";
+} from "./coordinators.ts";
+import { StoryProducer } from "./story-producer.ts";
 
 /** Lets three producers commit and abort overlapping transactions. Returns the committed values in the log's order. */
 function interleave(cluster: StoryCluster, count: number, valueAt: (index: number) => string): string[] {

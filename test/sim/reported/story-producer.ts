@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { StoryCluster } from "../story/cluster.js";
-import { addPartition } from "../story/transactions.js";
-import { OFFSETS, TRANSACTIONS, tryWriteKeyed } from "./coordinators.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import { addPartition } from "../story/transactions.ts";
+import { OFFSETS, TRANSACTIONS, tryWriteKeyed } from "./coordinators.ts";
 
 /** A transactional producer. With `isV2`, each of its transactions has a new epoch (KIP-890). */
 export class StoryProducer {

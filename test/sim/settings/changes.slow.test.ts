@@ -1,14 +1,14 @@
 // Changes each setting at each moment at which a copy of it could miss the change, and observes its effect.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { brokerDefinitions, configSections, topicDefinitions } from "../../../src/core/config/catalogue.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { StoryCluster } from "../story/cluster.js";
-import { ALL_BROKERS, topicCreation } from "../story/topics.js";
-import { DIRECTORIES, elect, MOMENTS } from "./moments.js";
-import { REASONS } from "./reasons.js";
-import { ROWS } from "./rows.js";
-import { type Row, Scene } from "./scene.js";
+import { brokerDefinitions, configSections, topicDefinitions } from "../../../src/core/config/catalogue.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import { ALL_BROKERS, topicCreation } from "../story/topics.ts";
+import { DIRECTORIES, elect, MOMENTS } from "./moments.ts";
+import { REASONS } from "./reasons.ts";
+import { ROWS } from "./rows.ts";
+import { type Row, Scene } from "./scene.ts";
 
 const OFFSETS = "__consumer_offsets";
 const CLIENT_METRICS = 16;

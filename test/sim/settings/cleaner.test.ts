@@ -1,6 +1,6 @@
 import { test } from "node:test";
-import { StoryCluster } from "../story/cluster.js";
-import { ALL_BROKERS } from "../story/topics.js";
+import { StoryCluster } from "../story/cluster.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
 
 test("logs are compacted although a backup reports to the cluster more often than the cleaner checks", () => {
   const cluster = new StoryCluster({ nodes: 1 }).boot();

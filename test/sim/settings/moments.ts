@@ -1,12 +1,12 @@
 // The moments at which a setting changes. Afterwards, broker 1 leads the scene's partitions. Node 2 is the controller.
 import { mock } from "node:test";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { MOVE_RATE_CONFIG } from "../../../src/core/replication/throttles/replication-throttles.js";
-import { LoadTask } from "../../../src/core/storage/loading/load-task.js";
-import { LogLoader } from "../../../src/core/storage/loading/log-loader.js";
-import type { LogContext } from "../../../src/core/storage/log-context.js";
-import { moveTo } from "../directories.js";
-import type { StoryCluster } from "../story/cluster.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { MOVE_RATE_CONFIG } from "../../../src/core/replication/throttles/replication-throttles.ts";
+import { LoadTask } from "../../../src/core/storage/loading/load-task.ts";
+import { LogLoader } from "../../../src/core/storage/loading/log-loader.ts";
+import type { LogContext } from "../../../src/core/storage/log-context.ts";
+import { moveTo } from "../directories.ts";
+import type { StoryCluster } from "../story/cluster.ts";
 
 export const DIRECTORIES = ["/data", "/other"];
 

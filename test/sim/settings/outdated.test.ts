@@ -1,10 +1,10 @@
 // A broker starts with the values in its file and in its last metadata snapshot. Either may be outdated.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { copiesOf, leaveCopy } from "../deletion/copies.js";
-import { StoryCluster } from "../story/cluster.js";
-import type { Configs } from "../story/options.js";
-import { ALL_BROKERS } from "../story/topics.js";
+import { copiesOf, leaveCopy } from "../deletion/copies.ts";
+import { StoryCluster } from "../story/cluster.ts";
+import type { Configs } from "../story/options.ts";
+import { ALL_BROKERS } from "../story/topics.ts";
 
 const DAY_MS = 86_400_000;
 const MIB = 1_048_576;

@@ -1,12 +1,12 @@
 // The settings that can change while a node runs, each with an effect that a user would notice.
 import assert from "node:assert/strict";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode } from "../../../src/core/protocol/errors.js";
-import { codecOf, maxTimestamp } from "../../../src/core/protocol/records/batch.js";
-import type { StoryOptions } from "../story/options.js";
-import { produceRequest } from "../story/records.js";
-import { storedSegments } from "../story/tiers.js";
-import type { Row, Scene } from "./scene.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode } from "../../../src/core/protocol/errors.ts";
+import { codecOf, maxTimestamp } from "../../../src/core/protocol/records/batch.ts";
+import type { StoryOptions } from "../story/options.ts";
+import { produceRequest } from "../story/records.ts";
+import { storedSegments } from "../story/tiers.ts";
+import type { Row, Scene } from "./scene.ts";
 
 const DAY_MS = 86_400_000;
 /** Three records of `Scene.fill` fit into a segment. */

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import type { Log } from "../../../src/core/storage/log.js";
-import type { Inode } from "../../../src/sim/disk/inode.js";
-import { readRecords } from "../../../src/sim/workload/records.js";
-import type { StoryCluster } from "../story/cluster.js";
-import type { Configs, StoryOptions } from "../story/options.js";
-import type { WriteOptions } from "../story/records.js";
-import { configChange, type Resource } from "../story/topics.js";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import type { Log } from "../../../src/core/storage/log.ts";
+import type { Inode } from "../../../src/sim/disk/inode.ts";
+import { readRecords } from "../../../src/sim/workload/records.ts";
+import type { StoryCluster } from "../story/cluster.ts";
+import type { Configs, StoryOptions } from "../story/options.ts";
+import type { WriteOptions } from "../story/records.ts";
+import { configChange, type Resource } from "../story/topics.ts";
 
 /** One setting, and how a user would notice it. */
 export interface Row {

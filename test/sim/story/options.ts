@@ -1,5 +1,5 @@
-import type { Observer } from "../../../src/core/ports/index.js";
-import { BROKER_PORT, CONTROLLER_PORT } from "../../../src/sim/broker-program.js";
+import type { Observer } from "../../../src/core/ports/index.ts";
+import { BROKER_PORT, CONTROLLER_PORT } from "../../../src/sim/broker-program.ts";
 
 export type Configs = Readonly<Record<string, string>>;
 

@@ -1,15 +1,15 @@
 // The methods of `StoryCluster` for records. By default, they use the leader of partition 0 of the topic `t`.
 import assert from "node:assert/strict";
-import { AbortedBatches } from "../../../src/core/client/aborted-batches.js";
-import { Apis, type ResponseOf } from "../../../src/core/protocol/apis.js";
-import { errorName } from "../../../src/core/protocol/errors.js";
-import { type BatchOptions, buildBatch } from "../../../src/core/protocol/records/builder.js";
-import { RecordCursor } from "../../../src/core/protocol/records/cursor.js";
-import type { Input } from "../../../src/core/protocol/schema.js";
-import { START_WALL_MS } from "../../../src/sim/kernel/simulation.js";
-import { SIM_CODECS } from "../../../src/sim/ports.js";
-import { endOffsetOf, type ReadRecord, readRecords, splitBatches } from "../../../src/sim/workload/records.js";
-import type { StoryCluster } from "./cluster.js";
+import { AbortedBatches } from "../../../src/core/client/aborted-batches.ts";
+import { Apis, type ResponseOf } from "../../../src/core/protocol/apis.ts";
+import { errorName } from "../../../src/core/protocol/errors.ts";
+import { type BatchOptions, buildBatch } from "../../../src/core/protocol/records/builder.ts";
+import { RecordCursor } from "../../../src/core/protocol/records/cursor.ts";
+import type { Input } from "../../../src/core/protocol/schema.ts";
+import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
+import { SIM_CODECS } from "../../../src/sim/ports.ts";
+import { endOffsetOf, type ReadRecord, readRecords, splitBatches } from "../../../src/sim/workload/records.ts";
+import type { StoryCluster } from "./cluster.ts";
 
 type Bytes = string | Uint8Array | null;
 /** One value, or the records of one batch. */

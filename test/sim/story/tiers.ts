@@ -1,6 +1,6 @@
-import type { SimStore, StoredSegment } from "../../../src/sim/tiers/sim-store.js";
-import { StoryCluster } from "./cluster.js";
-import type { Configs, StoryOptions } from "./options.js";
+import type { SimStore, StoredSegment } from "../../../src/sim/tiers/sim-store.ts";
+import { StoryCluster } from "./cluster.ts";
+import type { Configs, StoryOptions } from "./options.ts";
 
 /** Number of the records of `fill` in a segment of a `TIERED` topic. */
 export const PER_SEGMENT = 10;

@@ -1,10 +1,10 @@
 // The methods of `StoryCluster` for topics and configs. By default, they use partition 0 of the topic `t`.
 import assert from "node:assert/strict";
-import type { PartitionImage, TopicImage } from "../../../src/core/metadata/image.js";
-import { Apis, type ResponseOf } from "../../../src/core/protocol/apis.js";
-import type { Log } from "../../../src/core/storage/log.js";
-import type { StoryCluster } from "./cluster.js";
-import type { Configs } from "./options.js";
+import type { PartitionImage, TopicImage } from "../../../src/core/metadata/image.ts";
+import { Apis, type ResponseOf } from "../../../src/core/protocol/apis.ts";
+import type { Log } from "../../../src/core/storage/log.ts";
+import type { StoryCluster } from "./cluster.ts";
+import type { Configs } from "./options.ts";
 
 /** The replicas of the only partition, the replicas of each partition, or counts for the controller to place. */
 type Placement = readonly number[] | readonly number[][] | { partitions: number; replicationFactor?: number };

@@ -1,5 +1,5 @@
-import { Apis, type ResponseOf } from "../../../src/core/protocol/apis.js";
-import type { StoryCluster } from "./cluster.js";
+import { Apis, type ResponseOf } from "../../../src/core/protocol/apis.ts";
+import type { StoryCluster } from "./cluster.ts";
 
 /** The key type of a transactional id. */
 export const TRANSACTIONAL = 1;

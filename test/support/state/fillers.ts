@@ -1,13 +1,13 @@
 // Adds each kind of state that accumulates in a cluster, as clients do.
 
-import type { Admin } from "../../../src/admin/admin.js";
-import type { BrokerLink } from "../../../src/admin/client/broker-link.js";
-import { coordinatorOf, retry } from "../../../src/admin/groups/groups.js";
-import type { StateKind } from "../../../src/core/config/memory/state-kinds.js";
-import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../../src/core/metadata/coordinator-types.js";
-import { Apis } from "../../../src/core/protocol/apis.js";
-import { ErrorCode, errorName } from "../../../src/core/protocol/errors.js";
-import { buildBatch } from "../../../src/core/protocol/records/builder.js";
+import type { Admin } from "../../../src/admin/admin.ts";
+import type { BrokerLink } from "../../../src/admin/client/broker-link.ts";
+import { coordinatorOf, retry } from "../../../src/admin/groups/groups.ts";
+import type { StateKind } from "../../../src/core/config/memory/state-kinds.ts";
+import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../../src/core/metadata/coordinator-types.ts";
+import { Apis } from "../../../src/core/protocol/apis.ts";
+import { ErrorCode, errorName } from "../../../src/core/protocol/errors.ts";
+import { buildBatch } from "../../../src/core/protocol/records/builder.ts";
 
 export const TOPIC = "orders";
 export const PARTITIONS = 50;

@@ -4,13 +4,13 @@
 import assert from "node:assert/strict";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { recordPorts } from "../../../src/admin/client/record-ports.js";
-import { writeInt64 } from "../../../src/core/base/bytes.js";
-import { buildBatch } from "../../../src/core/protocol/records/builder.js";
-import { buildEndTransactionMarker } from "../../../src/core/protocol/records/control.js";
-import { makeTopic, withAdmin } from "../cluster.js";
-import type { NodeGroup } from "../node-group.js";
-import { RECORDS, range, StateClient } from "./fillers.js";
+import { recordPorts } from "../../../src/admin/client/record-ports.ts";
+import { writeInt64 } from "../../../src/core/base/bytes.ts";
+import { buildBatch } from "../../../src/core/protocol/records/builder.ts";
+import { buildEndTransactionMarker } from "../../../src/core/protocol/records/control.ts";
+import { makeTopic, withAdmin } from "../cluster.ts";
+import type { NodeGroup } from "../node-group.ts";
+import { RECORDS, range, StateClient } from "./fillers.ts";
 
 export const [JOBS, ABORTS] = ["jobs", "aborts"];
 export const JOB_PARTITIONS = 50;

@@ -1,5 +1,5 @@
-import { freePorts, NodeGroup } from "../node-group.js";
-import { FILLER_CONFIGS, range } from "./fillers.js";
+import { freePorts, NodeGroup } from "../node-group.ts";
+import { FILLER_CONFIGS, range } from "./fillers.ts";
 
 export interface SmallNodes {
   readonly group: NodeGroup;

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, before, type TestContext, test } from "node:test";
-import { mockService, ok, type Reply } from "../mock-service.test.support.js";
-import { ConnectClient } from "./connect-client.js";
-import { RECORDED } from "./recorded-replies.test.support.js";
+import { mockService, ok, type Reply } from "../mock-service.test.support.ts";
+import { ConnectClient } from "./connect-client.ts";
+import { RECORDED } from "./recorded-replies.test.support.ts";
 
 /** Configs with their secrets hidden, as the console shows them. */
 const SHOWN_SECRETS = {

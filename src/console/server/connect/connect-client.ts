@@ -1,8 +1,8 @@
-import { CURL_PASSWORD_LOGIN, serviceAddress } from "../../../admin/client/service-address.js";
-import { Failure } from "../../../runtime/failure.js";
-import { exchange, type HttpResponse, requestsRetry, retryAdvice } from "../../../runtime/http/http-exchange.js";
-import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes.js";
-import { HIDDEN, hideEmbeddedSecrets, shownConfigValue } from "./secrets.js";
+import { CURL_PASSWORD_LOGIN, serviceAddress } from "../../../admin/client/service-address.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { exchange, type HttpResponse, requestsRetry, retryAdvice } from "../../../runtime/http/http-exchange.ts";
+import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes.ts";
+import { HIDDEN, hideEmbeddedSecrets, shownConfigValue } from "./secrets.ts";
 
 /** Time limit for a read, in ms. A worker may have to wait for its cluster. */
 const READ_TIMEOUT_MS = 10_000;

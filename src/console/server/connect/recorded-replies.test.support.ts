@@ -1,4 +1,4 @@
-import type { Reply } from "../mock-service.test.support.js";
+import type { Reply } from "../mock-service.test.support.ts";
 
 /**
  * Replies of a Kafka Connect 4.3.1 worker, without the configs that all connectors share. The plugin

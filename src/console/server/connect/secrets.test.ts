@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { HIDDEN, shownConfigValue } from "./secrets.js";
+import { HIDDEN, shownConfigValue } from "./secrets.ts";
 
 const NO_PASSWORDS: ReadonlySet<string> = new Set();
 const isHidden = (name: string): boolean => shownConfigValue(name, "canary", NO_PASSWORDS) === HIDDEN;

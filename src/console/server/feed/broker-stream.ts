@@ -1,13 +1,13 @@
-import type { Address } from "../../../admin/client/broker-link.js";
-import { type ClockReading, probeClock } from "../../../admin/clock-probe.js";
+import type { Address } from "../../../admin/client/broker-link.ts";
+import { type ClockReading, probeClock } from "../../../admin/clock-probe.ts";
 import {
   EventSource,
   type EventSourceListener,
   type EventSourceOptions,
   type StreamedEvent,
-} from "../../../admin/event-source.js";
-import type { EventScope } from "../../../core/base/events.js";
-import type { ReportedEvent } from "./feed.js";
+} from "../../../admin/event-source.ts";
+import type { EventScope } from "../../../core/base/events.ts";
+import type { ReportedEvent } from "./feed.ts";
 
 const RETRY_MS = 200;
 

@@ -1,4 +1,4 @@
-import type { ConsoleEvent } from "../../event.js";
+import type { ConsoleEvent } from "../../event.ts";
 
 const MAX_REPORTS = 8192;
 const METADATA_KINDS: ReadonlySet<string> = new Set([

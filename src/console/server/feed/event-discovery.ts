@@ -1,9 +1,9 @@
-import type { Admin } from "../../../admin/admin.js";
-import type { HttpAddress } from "../../../admin/client/broker-link.js";
-import type { ScheduledCall } from "../../../admin/client/client-runtime.js";
-import { findHttpAddress } from "../../../admin/http-address.js";
-import { Failure } from "../../../runtime/failure.js";
-import type { Target } from "../target.js";
+import type { Admin } from "../../../admin/admin.ts";
+import type { HttpAddress } from "../../../admin/client/broker-link.ts";
+import type { ScheduledCall } from "../../../admin/client/client-runtime.ts";
+import { findHttpAddress } from "../../../admin/http-address.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import type { Target } from "../target.ts";
 
 const FIRST_PAUSE_MS = 2_000;
 const MAX_PAUSE_MS = 30_000;

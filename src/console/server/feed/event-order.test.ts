@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { THIS_PROCESS } from "../../../admin/client/this-process.js";
-import { EventOrder } from "./event-order.js";
+import { THIS_PROCESS } from "../../../admin/client/this-process.ts";
+import { EventOrder } from "./event-order.ts";
 
 test("events from several brokers are emitted in the order in which they happened", async () => {
   const emitted: string[] = [];

@@ -1,4 +1,4 @@
-import type { ClientRuntime, ScheduledCall } from "../../../admin/client/client-runtime.js";
+import type { ClientRuntime, ScheduledCall } from "../../../admin/client/client-runtime.ts";
 
 /** Time to wait for earlier events from other brokers, in ms. */
 const SETTLE_MS = 40;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Context } from "hono";
-import { eventStream } from "./event-response.js";
-import type { ConsoleFeed } from "./feed.js";
+import { eventStream } from "./event-response.ts";
+import type { ConsoleFeed } from "./feed.ts";
 
 /**
  * Returns the number of the event after which a stream with this query starts. The console's newest

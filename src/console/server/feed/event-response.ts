@@ -1,6 +1,6 @@
 import type { Context } from "hono";
-import { clearInterval, setInterval } from "../../../runtime/time/real-time.js";
-import type { ConsoleFeed } from "./feed.js";
+import { clearInterval, setInterval } from "../../../runtime/time/real-time.ts";
+import type { ConsoleFeed } from "./feed.ts";
 
 /**
  * Maximum number of chunks queued for one browser tab. A tab that falls further behind is

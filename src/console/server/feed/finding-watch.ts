@@ -1,15 +1,15 @@
-import { reportApplications } from "../../../admin/applications/applications.js";
-import { type ApplicationIncident, blocksCommits } from "../../../admin/applications/incident.js";
-import type { ScheduledCall } from "../../../admin/client/client-runtime.js";
-import { headlineOf, kindOf } from "../../../admin/health/incidents.js";
-import { ABSENCES } from "../../../admin/health/summary.js";
-import { clusterStatus } from "../../../admin/status.js";
-import { GROUP_COORDINATOR } from "../../../core/metadata/coordinator-types.js";
-import { RELEARNING_PATIENCE_MS } from "../../../core/server/applications/group-verdict.js";
-import type { Finding } from "../../../core/server/health/findings.js";
-import { Failure, messageOf, NoResponseFailure } from "../../../runtime/failure.js";
-import type { ConsoleEvent } from "../../event.js";
-import type { Target } from "../target.js";
+import { reportApplications } from "../../../admin/applications/applications.ts";
+import { type ApplicationIncident, blocksCommits } from "../../../admin/applications/incident.ts";
+import type { ScheduledCall } from "../../../admin/client/client-runtime.ts";
+import { headlineOf, kindOf } from "../../../admin/health/incidents.ts";
+import { ABSENCES } from "../../../admin/health/summary.ts";
+import { clusterStatus } from "../../../admin/status.ts";
+import { GROUP_COORDINATOR } from "../../../core/metadata/coordinator-types.ts";
+import { RELEARNING_PATIENCE_MS } from "../../../core/server/applications/group-verdict.ts";
+import type { Finding } from "../../../core/server/health/findings.ts";
+import { Failure, messageOf, NoResponseFailure } from "../../../runtime/failure.ts";
+import type { ConsoleEvent } from "../../event.ts";
+import type { Target } from "../target.ts";
 
 const MIN_PAUSE_MS = 5_000;
 /** Ratio of a pause to the duration of a look at the healthy cluster, so that large clusters get fewer. */

@@ -7,7 +7,7 @@ import {
   mergeForward,
   type PartitionRead,
   type ReadRound,
-} from "./merge.js";
+} from "./merge.ts";
 
 type Log = readonly Mergeable[];
 

@@ -1,7 +1,7 @@
-import type { ClientRuntime } from "../../../admin/client/client-runtime.js";
-import type { RunningBroker } from "../../../cluster/running-cluster.js";
-import type { ProcessChange } from "../../shapes.js";
-import type { Target } from "../target.js";
+import type { ClientRuntime } from "../../../admin/client/client-runtime.ts";
+import type { RunningBroker } from "../../../cluster/running-cluster.ts";
+import type { ProcessChange } from "../../shapes.ts";
+import type { Target } from "../target.ts";
 
 const MAX_CHANGES_PER_BROKER = 50;
 

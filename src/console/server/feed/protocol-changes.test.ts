@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { PartitionView } from "../../event.js";
+import type { PartitionView } from "../../event.ts";
 import {
   type ClusterView,
   clusterChanges,
   type PartitionSummary,
   partitionChanges,
   withKnownEnds,
-} from "./protocol-changes.js";
+} from "./protocol-changes.ts";
 
 const VIEW: PartitionView = {
   topic: "orders",

@@ -1,5 +1,5 @@
-import type { PartitionView } from "../../event.js";
-import type { ReportedEvent } from "./feed.js";
+import type { PartitionView } from "../../event.ts";
+import type { ReportedEvent } from "./feed.ts";
 
 /** The state of the whole cluster at one point in time. */
 export interface ClusterView {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { THIS_PROCESS } from "../../../admin/client/this-process.js";
-import { runProducer } from "../../../learn/server/story-actions.js";
-import type { PartitionView } from "../../event.js";
-import type { Target } from "../target.js";
-import type { ConsoleFeed, ReportedEvent } from "./feed.js";
-import type { ClusterView } from "./protocol-changes.js";
-import { ProtocolWatch } from "./protocol-watch.js";
+import { THIS_PROCESS } from "../../../admin/client/this-process.ts";
+import { runProducer } from "../../../learn/server/story-actions.ts";
+import type { PartitionView } from "../../event.ts";
+import type { Target } from "../target.ts";
+import type { ConsoleFeed, ReportedEvent } from "./feed.ts";
+import type { ClusterView } from "./protocol-changes.ts";
+import { ProtocolWatch } from "./protocol-watch.ts";
 
 const PLACE = { topic: "orders", partition: 2 };
 const VIEW: PartitionView = {

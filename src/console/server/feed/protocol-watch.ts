@@ -1,18 +1,18 @@
-import type { Admin } from "../../../admin/admin.js";
-import type { ScheduledCall } from "../../../admin/client/client-runtime.js";
-import { nameOf, type TopicPartition } from "../../../core/base/topic-partition.js";
-import { Failure } from "../../../runtime/failure.js";
-import type { PartitionView } from "../../event.js";
-import { fetchPartitionView } from "../partition-view.js";
-import type { Target } from "../target.js";
-import type { ReportedEvent } from "./feed.js";
+import type { Admin } from "../../../admin/admin.ts";
+import type { ScheduledCall } from "../../../admin/client/client-runtime.ts";
+import { nameOf, type TopicPartition } from "../../../core/base/topic-partition.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import type { PartitionView } from "../../event.ts";
+import { fetchPartitionView } from "../partition-view.ts";
+import type { Target } from "../target.ts";
+import type { ReportedEvent } from "./feed.ts";
 import {
   type ClusterView,
   clusterChanges,
   type PartitionSummary,
   partitionChanges,
   withKnownEnds,
-} from "./protocol-changes.js";
+} from "./protocol-changes.ts";
 
 const POLL_MS = 250;
 /** Shortest pause between rounds while no page watches, in ms. */

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Admin } from "../../../admin/admin.js";
-import { recordPorts } from "../../../admin/client/record-ports.js";
-import { THIS_PROCESS } from "../../../admin/client/this-process.js";
-import { EARLIEST, LATEST } from "../../../admin/records/partition-offsets.js";
-import { type Api, Apis } from "../../../core/protocol/apis.js";
-import { ErrorCode } from "../../../core/protocol/errors.js";
-import { buildBatch } from "../../../core/protocol/records/builder.js";
-import { Failure } from "../../../runtime/failure.js";
-import { MAX_MERGED_PARTITIONS } from "../../shapes.js";
-import { fetchMergedSlice, fetchSearchRange } from "./merged-slice.js";
+import type { Admin } from "../../../admin/admin.ts";
+import { recordPorts } from "../../../admin/client/record-ports.ts";
+import { THIS_PROCESS } from "../../../admin/client/this-process.ts";
+import { EARLIEST, LATEST } from "../../../admin/records/partition-offsets.ts";
+import { type Api, Apis } from "../../../core/protocol/apis.ts";
+import { ErrorCode } from "../../../core/protocol/errors.ts";
+import { buildBatch } from "../../../core/protocol/records/builder.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { MAX_MERGED_PARTITIONS } from "../../shapes.ts";
+import { fetchMergedSlice, fetchSearchRange } from "./merged-slice.ts";
 
 const LEADERS = 3;
 const MAX_TIMESTAMP = -3;

@@ -1,11 +1,11 @@
-import { DamagedBatchFailure } from "../../../admin/records/damaged-batch.js";
-import { fetchFrom, recordsIn } from "../../../admin/records/fetch-records.js";
-import { listOffsetsByLeader, logOffsets, type PartitionWithLeader } from "../../../admin/records/partition-offsets.js";
-import type { RecordSource } from "../../../admin/records/record-source.js";
-import { describeTopics } from "../../../admin/topics/topics.js";
-import { nameOf } from "../../../core/base/topic-partition.js";
-import { ErrorCode, errorMessage, errorName } from "../../../core/protocol/errors.js";
-import { Failure } from "../../../runtime/failure.js";
+import { DamagedBatchFailure } from "../../../admin/records/damaged-batch.ts";
+import { fetchFrom, recordsIn } from "../../../admin/records/fetch-records.ts";
+import { listOffsetsByLeader, logOffsets, type PartitionWithLeader } from "../../../admin/records/partition-offsets.ts";
+import type { RecordSource } from "../../../admin/records/record-source.ts";
+import { describeTopics } from "../../../admin/topics/topics.ts";
+import { nameOf } from "../../../core/base/topic-partition.ts";
+import { ErrorCode, errorMessage, errorName } from "../../../core/protocol/errors.ts";
+import { Failure } from "../../../runtime/failure.ts";
 import {
   MAX_MERGED_PARTITIONS,
   type MergedRequest,
@@ -13,7 +13,7 @@ import {
   type Message,
   type SearchRange,
   type Shown,
-} from "../../shapes.js";
+} from "../../shapes.ts";
 import {
   mergeBackward,
   mergeForward,
@@ -21,9 +21,9 @@ import {
   type PartitionRequest,
   type Range,
   type ReadRound,
-} from "../feed/merge.js";
-import { FieldFailure } from "../routes/request-fields.js";
-import { type DisplayOptions, toMessages } from "./records.js";
+} from "../feed/merge.ts";
+import { FieldFailure } from "../routes/request-fields.ts";
+import { type DisplayOptions, toMessages } from "./records.ts";
 
 /**
  * Special timestamp in ListOffsets requests that selects the record with the highest timestamp

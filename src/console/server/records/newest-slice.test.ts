@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Message, Slice } from "../../shapes.js";
-import { fetchNewestSlice } from "./newest-slice.js";
+import type { Message, Slice } from "../../shapes.ts";
+import { fetchNewestSlice } from "./newest-slice.ts";
 
 /**
  * Returns a log in which a fetch stops at the next offset in `ends`, as if a segment ended there.

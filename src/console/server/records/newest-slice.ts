@@ -1,4 +1,4 @@
-import type { Message, Slice } from "../../shapes.js";
+import type { Message, Slice } from "../../shapes.ts";
 
 /**
  * Maximum number of bytes to read from the end of a partition. At least one record is read, even if

@@ -1,12 +1,12 @@
-import type { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
-import type { CodecId } from "../../../core/ports/compression.js";
-import type { RecordInput } from "../../../core/protocol/records/builder.js";
-import { CODEC_NAMES } from "../../../core/protocol/records/compression.js";
-import { Failure } from "../../../runtime/failure.js";
-import { EncodingError } from "../../../schemas/typed-value.js";
-import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../shapes.js";
-import { FieldFailure } from "../routes/request-fields.js";
-import { NO_REGISTRY } from "./records.js";
+import type { SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
+import type { CodecId } from "../../../core/ports/compression.ts";
+import type { RecordInput } from "../../../core/protocol/records/builder.ts";
+import { CODEC_NAMES } from "../../../core/protocol/records/compression.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { EncodingError } from "../../../schemas/typed-value.ts";
+import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../shapes.ts";
+import { FieldFailure } from "../routes/request-fields.ts";
+import { NO_REGISTRY } from "./records.ts";
 
 /** The records that a page wants to send. */
 export interface RecordsToSend {

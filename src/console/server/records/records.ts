@@ -1,21 +1,21 @@
-import type { RecordPorts } from "../../../admin/client/client-runtime.js";
-import { type Header, numberInHeader } from "../../../admin/dead-letters/context.js";
+import type { RecordPorts } from "../../../admin/client/client-runtime.ts";
+import { type Header, numberInHeader } from "../../../admin/dead-letters/context.ts";
 import {
   type FetchedRecord,
   type FetchLimits,
   fetchPartition,
   recordsIn,
-} from "../../../admin/records/fetch-records.js";
-import type { RecordSource } from "../../../admin/records/record-source.js";
-import type { SchemaKey, SchemaRegistry } from "../../../admin/registry/schema-registry.js";
-import type { PartReader, PartReaders } from "../../../admin/search/part-readers.js";
-import { describeTopics } from "../../../admin/topics/topics.js";
-import type { TopicPartition } from "../../../core/base/topic-partition.js";
-import type { RecordInput } from "../../../core/protocol/records/builder.js";
-import { Failure } from "../../../runtime/failure.js";
-import { indentJson } from "../../../schemas/json-text.js";
-import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../../schemas/schema-id.js";
-import { CHOSEN_FORMAT, type Decoded, type Message, type Shown, type Slice } from "../../shapes.js";
+} from "../../../admin/records/fetch-records.ts";
+import type { RecordSource } from "../../../admin/records/record-source.ts";
+import type { SchemaKey, SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
+import type { PartReader, PartReaders } from "../../../admin/search/part-readers.ts";
+import { describeTopics } from "../../../admin/topics/topics.ts";
+import type { TopicPartition } from "../../../core/base/topic-partition.ts";
+import type { RecordInput } from "../../../core/protocol/records/builder.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { indentJson } from "../../../schemas/json-text.ts";
+import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../../schemas/schema-id.ts";
+import { CHOSEN_FORMAT, type Decoded, type Message, type Shown, type Slice } from "../../shapes.ts";
 
 /** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */
 export const SHOWN_BYTES = 16 * 1024;

@@ -1,7 +1,7 @@
-import { isNumberFormat, NUMBER_FORMATS, type SchemaFormat } from "../../../admin/search/part-formats.js";
-import { numberReader, type PartReader, type PartReaders } from "../../../admin/search/part-readers.js";
-import { dropOldest } from "../feed/committed-changes.js";
-import { FieldFailure } from "../routes/request-fields.js";
+import { isNumberFormat, NUMBER_FORMATS, type SchemaFormat } from "../../../admin/search/part-formats.ts";
+import { numberReader, type PartReader, type PartReaders } from "../../../admin/search/part-readers.ts";
+import { dropOldest } from "../feed/committed-changes.ts";
+import { FieldFailure } from "../routes/request-fields.ts";
 
 const MAX_PARSED_SCHEMAS = 8;
 /** Each request carries its schema files, and a live tail sends several requests a second. */
@@ -22,7 +22,7 @@ async function readerOf(part: string, format: unknown): Promise<PartReader | und
       "formats",
       `formats.${part} is ${text.slice(0, 80)}, but must be ${NUMBER_FORMATS.join(", ")} or {"files":[{"name","text"}]}.`,
     );
-  const reader = parsed.get(text) ?? (await import("../../../admin/search/schema-reader.js")).schemaReader(format);
+  const reader = parsed.get(text) ?? (await import("../../../admin/search/schema-reader.ts")).schemaReader(format);
   parsed.set(text, reader);
   dropOldest(parsed, MAX_PARSED_SCHEMAS);
   return reader;

@@ -1,15 +1,15 @@
-import type { Admin } from "../../../admin/admin.js";
-import type { ReadRecord } from "../../../admin/records/record-reader.js";
-import { ReplicaReads } from "../../../admin/records/replica-reads.js";
-import { RecordDecoder } from "../../../admin/registry/record-decoder.js";
-import { readParts } from "../../../admin/search/part-readers.js";
-import { Matcher, parseFilter } from "../../../admin/search/record-filter.js";
-import { searchStep } from "../../../admin/search/search-step.js";
-import { MAX_STEP_PARTITIONS, type SearchCursor, type StepResult } from "../../../admin/search/stepped-search.js";
-import { MAX_MATCHES, type SearchRequest } from "../../record-search.js";
-import type { Message } from "../../shapes.js";
-import { FieldFailure } from "../routes/request-fields.js";
-import { type DisplayOptions, toMessages } from "./records.js";
+import type { Admin } from "../../../admin/admin.ts";
+import type { ReadRecord } from "../../../admin/records/record-reader.ts";
+import { ReplicaReads } from "../../../admin/records/replica-reads.ts";
+import { RecordDecoder } from "../../../admin/registry/record-decoder.ts";
+import { readParts } from "../../../admin/search/part-readers.ts";
+import { Matcher, parseFilter } from "../../../admin/search/record-filter.ts";
+import { searchStep } from "../../../admin/search/search-step.ts";
+import { MAX_STEP_PARTITIONS, type SearchCursor, type StepResult } from "../../../admin/search/stepped-search.ts";
+import { MAX_MATCHES, type SearchRequest } from "../../record-search.ts";
+import type { Message } from "../../shapes.ts";
+import { FieldFailure } from "../routes/request-fields.ts";
+import { type DisplayOptions, toMessages } from "./records.ts";
 
 /** Runs one step of a page's search. Throws a `Failure` that names the field if the request is invalid. */
 export async function searchMessages(

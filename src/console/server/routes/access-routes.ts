@@ -1,13 +1,13 @@
 import type { Hono } from "hono";
-import { type Acl, createAcl, deleteAcls, describeAcls, EVERY_ACL, formatAcl } from "../../../admin/access/acls.js";
-import { ineffectiveAclNotes } from "../../../admin/access/configured-access.js";
-import { alterQuotas, describeQuotas } from "../../../admin/access/quotas.js";
-import { deleteUser, describeUsers, replacePassword } from "../../../admin/access/users.js";
-import type { QuotaChange, QuotaClient } from "../../../admin/reports.js";
-import { Failure } from "../../../runtime/failure.js";
-import { describeAccess } from "../../access.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { FieldFailure, requireTypedName } from "./request-fields.js";
+import { type Acl, createAcl, deleteAcls, describeAcls, EVERY_ACL, formatAcl } from "../../../admin/access/acls.ts";
+import { ineffectiveAclNotes } from "../../../admin/access/configured-access.ts";
+import { alterQuotas, describeQuotas } from "../../../admin/access/quotas.ts";
+import { deleteUser, describeUsers, replacePassword } from "../../../admin/access/users.ts";
+import type { QuotaChange, QuotaClient } from "../../../admin/reports.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { describeAccess } from "../../access.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { FieldFailure, requireTypedName } from "./request-fields.ts";
 
 const QUOTA_CLIENTS: readonly unknown[] = ["user", "client-id", "ip"];
 

@@ -1,16 +1,16 @@
 import type { Hono } from "hono";
-import { connectToBroker } from "../../../admin/admin.js";
-import { fetchVersions } from "../../../admin/client/broker-versions.js";
-import { configsWithFallbacks } from "../../../admin/config-fallbacks.js";
-import { alterConfigs } from "../../../admin/configs.js";
-import { previewConfigChange } from "../../../admin/retention/change-preview.js";
-import { clusterStatus } from "../../../admin/status.js";
-import { Failure } from "../../../runtime/failure.js";
-import type { BrokerReport, Status } from "../../shapes.js";
-import { fetchBrokerReports } from "../brokers.js";
-import { type LastKnown, OutdatedFailure } from "../last-known.js";
-import { audit, brokerProcesses, commonStatus, type ServedCluster } from "../served-cluster.js";
-import type { Target } from "../target.js";
+import { connectToBroker } from "../../../admin/admin.ts";
+import { fetchVersions } from "../../../admin/client/broker-versions.ts";
+import { configsWithFallbacks } from "../../../admin/config-fallbacks.ts";
+import { alterConfigs } from "../../../admin/configs.ts";
+import { previewConfigChange } from "../../../admin/retention/change-preview.ts";
+import { clusterStatus } from "../../../admin/status.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import type { BrokerReport, Status } from "../../shapes.ts";
+import { fetchBrokerReports } from "../brokers.ts";
+import { type LastKnown, OutdatedFailure } from "../last-known.ts";
+import { audit, brokerProcesses, commonStatus, type ServedCluster } from "../served-cluster.ts";
+import type { Target } from "../target.ts";
 
 /** Adds the routes that show the cluster's state and its brokers. */
 export function addBrokerRoutes(app: Hono, cluster: ServedCluster, known: LastKnown): void {

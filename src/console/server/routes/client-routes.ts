@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
-import { reportClientMetrics, reportClients } from "../../../admin/clients/connected-clients.js";
-import type { ServedCluster } from "../served-cluster.js";
+import { reportClientMetrics, reportClients } from "../../../admin/clients/connected-clients.ts";
+import type { ServedCluster } from "../served-cluster.ts";
 
 /** Adds the routes that list the connected clients and their metrics. */
 export function addClientRoutes(app: Hono, { target }: ServedCluster): void {

@@ -1,8 +1,8 @@
 import type { Hono } from "hono";
-import { Failure } from "../../../runtime/failure.js";
-import type { ConnectClient } from "../connect/connect-client.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { requireTypedName } from "./request-fields.js";
+import { Failure } from "../../../runtime/failure.ts";
+import type { ConnectClient } from "../connect/connect-client.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { requireTypedName } from "./request-fields.ts";
 
 /** The actions that a page can request, each with the verb that describes it in the event feed. */
 const ACTIONS = { pause: "paused", resume: "resumed", stop: "stopped", restart: "restarted" } as const;

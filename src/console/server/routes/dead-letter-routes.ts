@@ -1,32 +1,32 @@
 import type { Hono } from "hono";
-import { ownHeaders } from "../../../admin/dead-letters/context.js";
-import { parseHeaderNames } from "../../../admin/dead-letters/formats.js";
+import { ownHeaders } from "../../../admin/dead-letters/context.ts";
+import { parseHeaderNames } from "../../../admin/dead-letters/formats.ts";
 import {
   detached,
   remaining,
   type Selection,
   selectionBounds,
   surveyLetters,
-} from "../../../admin/dead-letters/letters.js";
-import type { DeadLetter } from "../../../admin/dead-letters/originals.js";
+} from "../../../admin/dead-letters/letters.ts";
+import type { DeadLetter } from "../../../admin/dead-letters/originals.ts";
 import {
   CONTENT_SOURCES,
   type LetterPlace,
   type LetterState,
   parsePlace,
-} from "../../../admin/dead-letters/reports.js";
-import { resendLetters } from "../../../admin/dead-letters/resend.js";
-import type { ReadRecord } from "../../../admin/records/record-reader.js";
-import { RecordDecoder } from "../../../admin/registry/record-decoder.js";
-import { parseSchemaChoice } from "../../../admin/registry/schema-choice.js";
-import { hasFilter, parseFilter } from "../../../admin/search/record-filter.js";
-import type { SearchBounds } from "../../../admin/search/search-records.js";
-import { counted } from "../../../core/base/text.js";
-import type { LetterList, OffsetRanges, ResendRequest, ResendStep, ShownLetter } from "../../dead-letter-shapes.js";
-import { encodeField } from "../records/produced-records.js";
-import { SHOWN_BYTES, toMessages } from "../records/records.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { FieldFailure } from "./request-fields.js";
+} from "../../../admin/dead-letters/reports.ts";
+import { resendLetters } from "../../../admin/dead-letters/resend.ts";
+import type { ReadRecord } from "../../../admin/records/record-reader.ts";
+import { RecordDecoder } from "../../../admin/registry/record-decoder.ts";
+import { parseSchemaChoice } from "../../../admin/registry/schema-choice.ts";
+import { hasFilter, parseFilter } from "../../../admin/search/record-filter.ts";
+import type { SearchBounds } from "../../../admin/search/search-records.ts";
+import { counted } from "../../../core/base/text.ts";
+import type { LetterList, OffsetRanges, ResendRequest, ResendStep, ShownLetter } from "../../dead-letter-shapes.ts";
+import { encodeField } from "../records/produced-records.ts";
+import { SHOWN_BYTES, toMessages } from "../records/records.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { FieldFailure } from "./request-fields.ts";
 
 const SHOWN_LETTERS = 100;
 const LIST_LIMIT_MS = 20_000;

@@ -1,21 +1,21 @@
 import type { Hono } from "hono";
-import type { Admin } from "../../../admin/admin.js";
-import { configsWithFallbacks } from "../../../admin/config-fallbacks.js";
-import { alterConfigs } from "../../../admin/configs.js";
-import type { RequestedGroup } from "../../../admin/groups/group-lags.js";
-import { deleteGroup } from "../../../admin/groups/groups.js";
-import { exportOffsets } from "../../../admin/groups/saved-offsets.js";
-import { ShareDeliveries } from "../../../admin/groups/share-deliveries.js";
-import { Failure } from "../../../runtime/failure.js";
-import { MAX_GROUPS_PER_ROUND } from "../../lag-rounds.js";
-import { dropOldest } from "../feed/committed-changes.js";
-import { GroupRebalances } from "../group-rebalances.js";
-import { GroupStandings } from "../group-standings.js";
-import { describeGroup, describeReset, listGroups, parseReset, rememberingGroups, resetGroup } from "../groups.js";
-import type { LastKnown } from "../last-known.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { FieldFailure, requireTypedName } from "./request-fields.js";
-import { suggestingNames } from "./unknown-name.js";
+import type { Admin } from "../../../admin/admin.ts";
+import { configsWithFallbacks } from "../../../admin/config-fallbacks.ts";
+import { alterConfigs } from "../../../admin/configs.ts";
+import type { RequestedGroup } from "../../../admin/groups/group-lags.ts";
+import { deleteGroup } from "../../../admin/groups/groups.ts";
+import { exportOffsets } from "../../../admin/groups/saved-offsets.ts";
+import { ShareDeliveries } from "../../../admin/groups/share-deliveries.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { MAX_GROUPS_PER_ROUND } from "../../lag-rounds.ts";
+import { dropOldest } from "../feed/committed-changes.ts";
+import { GroupRebalances } from "../group-rebalances.ts";
+import { GroupStandings } from "../group-standings.ts";
+import { describeGroup, describeReset, listGroups, parseReset, rememberingGroups, resetGroup } from "../groups.ts";
+import type { LastKnown } from "../last-known.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { FieldFailure, requireTypedName } from "./request-fields.ts";
+import { suggestingNames } from "./unknown-name.ts";
 
 const MAX_FOLLOWED_SHARE_GROUPS = 20;
 

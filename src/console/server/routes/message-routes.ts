@@ -1,17 +1,17 @@
 import type { Context, Hono } from "hono";
-import type { Admin } from "../../../admin/admin.js";
-import { fetchRecord } from "../../../admin/records/fetch-records.js";
-import { type LogOffsets, logOffsets, offsetsAt } from "../../../admin/records/partition-offsets.js";
-import { RecordSender } from "../../../admin/records/record-sender.js";
-import type { RecordSource } from "../../../admin/records/record-source.js";
-import { ReplicaReads } from "../../../admin/records/replica-reads.js";
-import type { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
-import type { PartReaders } from "../../../admin/search/part-readers.js";
-import { nameOf } from "../../../core/base/topic-partition.js";
-import type { CodecId } from "../../../core/ports/compression.js";
-import type { RecordInput } from "../../../core/protocol/records/builder.js";
-import { Failure, type FailureCode } from "../../../runtime/failure.js";
-import { keepMatches } from "../../record-search.js";
+import type { Admin } from "../../../admin/admin.ts";
+import { fetchRecord } from "../../../admin/records/fetch-records.ts";
+import { type LogOffsets, logOffsets, offsetsAt } from "../../../admin/records/partition-offsets.ts";
+import { RecordSender } from "../../../admin/records/record-sender.ts";
+import type { RecordSource } from "../../../admin/records/record-source.ts";
+import { ReplicaReads } from "../../../admin/records/replica-reads.ts";
+import type { SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
+import type { PartReaders } from "../../../admin/search/part-readers.ts";
+import { nameOf } from "../../../core/base/topic-partition.ts";
+import type { CodecId } from "../../../core/ports/compression.ts";
+import type { RecordInput } from "../../../core/protocol/records/builder.ts";
+import { Failure, type FailureCode } from "../../../runtime/failure.ts";
+import { keepMatches } from "../../record-search.ts";
 import {
   MAX_SEARCH_RECORDS,
   type MergedFrom,
@@ -19,15 +19,15 @@ import {
   type MergedSlice,
   type ReplicaNotes,
   type Slice,
-} from "../../shapes.js";
-import { fetchMergedSlice, fetchSearchRange } from "../records/merged-slice.js";
-import { fetchNewestSlice } from "../records/newest-slice.js";
-import { encodeProduceRequest } from "../records/produced-records.js";
-import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from "../records/records.js";
-import { requestedReaders } from "../records/requested-formats.js";
-import { searchMessages } from "../records/search.js";
-import type { Target } from "../target.js";
-import { FieldFailure, wholeNumberParam } from "./request-fields.js";
+} from "../../shapes.ts";
+import { fetchMergedSlice, fetchSearchRange } from "../records/merged-slice.ts";
+import { fetchNewestSlice } from "../records/newest-slice.ts";
+import { encodeProduceRequest } from "../records/produced-records.ts";
+import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from "../records/records.ts";
+import { requestedReaders } from "../records/requested-formats.ts";
+import { searchMessages } from "../records/search.ts";
+import type { Target } from "../target.ts";
+import { FieldFailure, wholeNumberParam } from "./request-fields.ts";
 
 const SLICE_BYTES = 32 * 1024 * 1024;
 /**

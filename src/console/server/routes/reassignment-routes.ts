@@ -4,16 +4,16 @@ import {
   settledReplicas,
   startMoves,
   throttleRunningMoves,
-} from "../../../admin/reassignments/execution.js";
-import { parseRate, RATE_RULE } from "../../../admin/reassignments/rate.js";
-import { fetchRates, removeThrottles, throttledTopics } from "../../../admin/reassignments/throttles.js";
-import { fetchReassignments, spreadReplicas } from "../../../admin/topics/reassignments.js";
-import { describeTopics } from "../../../admin/topics/topics.js";
-import { counted } from "../../../core/base/text.js";
-import type { TopicThrottle } from "../../shapes.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { FieldFailure } from "./request-fields.js";
-import { ThrottleWatch } from "./throttle-watch.js";
+} from "../../../admin/reassignments/execution.ts";
+import { parseRate, RATE_RULE } from "../../../admin/reassignments/rate.ts";
+import { fetchRates, removeThrottles, throttledTopics } from "../../../admin/reassignments/throttles.ts";
+import { fetchReassignments, spreadReplicas } from "../../../admin/topics/reassignments.ts";
+import { describeTopics } from "../../../admin/topics/topics.ts";
+import { counted } from "../../../core/base/text.ts";
+import type { TopicThrottle } from "../../shapes.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { FieldFailure } from "./request-fields.ts";
+import { ThrottleWatch } from "./throttle-watch.ts";
 
 /** Adds the routes for partition reassignment. */
 export function addReassignmentRoutes(app: Hono, served: ServedCluster): void {

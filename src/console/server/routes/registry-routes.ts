@@ -1,11 +1,11 @@
 import type { Hono } from "hono";
-import type { SchemaRegistry } from "../../../admin/registry/schema-registry.js";
-import { parseNewSchema, type Subjects, UncheckedSchemaFailure } from "../../../admin/registry/subjects.js";
-import { Failure } from "../../../runtime/failure.js";
-import { COMPATIBILITY_LEVELS } from "../../../schemas/levels.js";
-import type { NewSchema } from "../../shapes.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { requireTypedName } from "./request-fields.js";
+import type { SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
+import { parseNewSchema, type Subjects, UncheckedSchemaFailure } from "../../../admin/registry/subjects.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { COMPATIBILITY_LEVELS } from "../../../schemas/levels.ts";
+import type { NewSchema } from "../../shapes.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { requireTypedName } from "./request-fields.ts";
 
 /** Adds the routes that list, compare, check, register, configure and delete schemas. */
 export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster): void {

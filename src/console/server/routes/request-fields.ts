@@ -1,5 +1,5 @@
 import type { Context } from "hono";
-import { Failure } from "../../../runtime/failure.js";
+import { Failure } from "../../../runtime/failure.ts";
 
 /** An error in a field that the user filled in. The page shows the message next to that field. */
 export class FieldFailure extends Failure {

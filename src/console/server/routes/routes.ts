@@ -1,20 +1,20 @@
 import type { Hono } from "hono";
-import { DeniedFailure } from "../../../admin/access/rights.js";
-import { Failure, messageOf } from "../../../runtime/failure.js";
-import { READ_ONLY_POSTS } from "../../shapes.js";
-import { LastKnown, OutdatedFailure } from "../last-known.js";
-import { audit, type RouteFeed, type ServedCluster } from "../served-cluster.js";
-import { addBrokerRoutes } from "./broker-routes.js";
-import { addDeadLetterRoutes } from "./dead-letter-routes.js";
-import { addGroupRoutes } from "./group-routes.js";
-import { addMessageRoutes } from "./message-routes.js";
-import { addReassignmentRoutes } from "./reassignment-routes.js";
-import { FieldFailure } from "./request-fields.js";
-import { addTopicRoutes } from "./topic-routes.js";
-import { addTransactionRoutes } from "./transaction-routes.js";
-import { addUndoRoutes } from "./undo-routes.js";
-import { UnknownNameFailure } from "./unknown-name.js";
-import { addWhyRoute } from "./why-route.js";
+import { DeniedFailure } from "../../../admin/access/rights.ts";
+import { Failure, messageOf } from "../../../runtime/failure.ts";
+import { READ_ONLY_POSTS } from "../../shapes.ts";
+import { LastKnown, OutdatedFailure } from "../last-known.ts";
+import { audit, type RouteFeed, type ServedCluster } from "../served-cluster.ts";
+import { addBrokerRoutes } from "./broker-routes.ts";
+import { addDeadLetterRoutes } from "./dead-letter-routes.ts";
+import { addGroupRoutes } from "./group-routes.ts";
+import { addMessageRoutes } from "./message-routes.ts";
+import { addReassignmentRoutes } from "./reassignment-routes.ts";
+import { FieldFailure } from "./request-fields.ts";
+import { addTopicRoutes } from "./topic-routes.ts";
+import { addTransactionRoutes } from "./transaction-routes.ts";
+import { addUndoRoutes } from "./undo-routes.ts";
+import { UnknownNameFailure } from "./unknown-name.ts";
+import { addWhyRoute } from "./why-route.ts";
 
 /** A function that adds more routes for the same cluster, such as the lessons' routes. */
 export type MoreRoutes<Feed extends RouteFeed> = (app: Hono, cluster: ServedCluster<Feed>) => void;

@@ -1,7 +1,7 @@
-import { releaseThrottles } from "../../../admin/reassignments/throttles.js";
-import { fetchReassignments } from "../../../admin/topics/reassignments.js";
-import { Failure } from "../../../runtime/failure.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
+import { releaseThrottles } from "../../../admin/reassignments/throttles.ts";
+import { fetchReassignments } from "../../../admin/topics/reassignments.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
 
 const POLL_MS = 2000;
 /** Consecutive failures after which the watch gives up. A topic's page then offers to remove the throttle. */

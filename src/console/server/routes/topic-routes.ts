@@ -1,22 +1,22 @@
 import type { Hono } from "hono";
-import type { Admin } from "../../../admin/admin.js";
-import { alterConfigs } from "../../../admin/configs.js";
-import { type DeletionTarget, deleteRecords, planDeletion } from "../../../admin/records/delete-records.js";
-import { previewConfigChange } from "../../../admin/retention/change-preview.js";
-import { electLeaders, planElections } from "../../../admin/topics/elections.js";
-import { setProtection } from "../../../admin/topics/protection.js";
-import { fetchTopicGroups, topicFigures } from "../../../admin/topics/topic-figures.js";
-import { addPartitions, createTopic, deleteTopicAndWait, describeTopics } from "../../../admin/topics/topics.js";
-import { counted } from "../../../core/base/text.js";
-import { GROUP_COORDINATOR } from "../../../core/metadata/coordinator-types.js";
-import { Failure } from "../../../runtime/failure.js";
-import type { ElectionKind, RecordDeletion, Topic, TopicGroups } from "../../shapes.js";
-import { sumEndOffsetsByTopic } from "../end-offsets.js";
-import type { LastKnown } from "../last-known.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { fetchTopicDetail } from "../topic-detail.js";
-import { FieldFailure, requireTypedName } from "./request-fields.js";
-import { suggestingNames } from "./unknown-name.js";
+import type { Admin } from "../../../admin/admin.ts";
+import { alterConfigs } from "../../../admin/configs.ts";
+import { type DeletionTarget, deleteRecords, planDeletion } from "../../../admin/records/delete-records.ts";
+import { previewConfigChange } from "../../../admin/retention/change-preview.ts";
+import { electLeaders, planElections } from "../../../admin/topics/elections.ts";
+import { setProtection } from "../../../admin/topics/protection.ts";
+import { fetchTopicGroups, topicFigures } from "../../../admin/topics/topic-figures.ts";
+import { addPartitions, createTopic, deleteTopicAndWait, describeTopics } from "../../../admin/topics/topics.ts";
+import { counted } from "../../../core/base/text.ts";
+import { GROUP_COORDINATOR } from "../../../core/metadata/coordinator-types.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import type { ElectionKind, RecordDeletion, Topic, TopicGroups } from "../../shapes.ts";
+import { sumEndOffsetsByTopic } from "../end-offsets.ts";
+import type { LastKnown } from "../last-known.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { fetchTopicDetail } from "../topic-detail.ts";
+import { FieldFailure, requireTypedName } from "./request-fields.ts";
+import { suggestingNames } from "./unknown-name.ts";
 
 /** Adds the routes that list, show and change topics, and elect their leaders. */
 export function addTopicRoutes(app: Hono, { target, feed, recorder }: ServedCluster, known: LastKnown): void {

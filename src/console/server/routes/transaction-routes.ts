@@ -1,8 +1,8 @@
 import type { Hono } from "hono";
-import { reportTransactions } from "../../../admin/transaction-report.js";
-import { abortHangingTransaction, formatTransactionStart } from "../../../admin/transactions.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { requireTypedName } from "./request-fields.js";
+import { reportTransactions } from "../../../admin/transaction-report.ts";
+import { abortHangingTransaction, formatTransactionStart } from "../../../admin/transactions.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { requireTypedName } from "./request-fields.ts";
 
 /** Adds the routes that list transactions and abort hanging ones. */
 export function addTransactionRoutes(app: Hono, { target, feed }: ServedCluster): void {

@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
-import type { Admin } from "../../../admin/admin.js";
-import { alterConfigs } from "../../../admin/configs.js";
-import { eraseRetained, findErasable, listRetained } from "../../../admin/retained-copies.js";
+import type { Admin } from "../../../admin/admin.ts";
+import { alterConfigs } from "../../../admin/configs.ts";
+import { eraseRetained, findErasable, listRetained } from "../../../admin/retained-copies.ts";
 import {
   defaultRestoreName,
   listUndoable,
@@ -9,13 +9,13 @@ import {
   restoreKept,
   type UndoEntry,
   type UndoProgress,
-} from "../../../admin/undo.js";
-import { topicNameError } from "../../../core/metadata/topic-names.js";
-import { UNDO_WINDOW } from "../../../core/metadata/undo-notes.js";
-import { Failure } from "../../../runtime/failure.js";
-import type { UndoReport } from "../../shapes.js";
-import { audit, type ServedCluster } from "../served-cluster.js";
-import { FieldFailure, requireTypedName } from "./request-fields.js";
+} from "../../../admin/undo.ts";
+import { topicNameError } from "../../../core/metadata/topic-names.ts";
+import { UNDO_WINDOW } from "../../../core/metadata/undo-notes.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import type { UndoReport } from "../../shapes.ts";
+import { audit, type ServedCluster } from "../served-cluster.ts";
+import { FieldFailure, requireTypedName } from "./request-fields.ts";
 
 const CLIENT_ID = "holdfast-console-undo";
 

@@ -1,5 +1,5 @@
-import { findSimilarName } from "../../../core/config/similar-name.js";
-import { Failure, type FailureCode } from "../../../runtime/failure.js";
+import { findSimilarName } from "../../../core/config/similar-name.ts";
+import { Failure, type FailureCode } from "../../../runtime/failure.ts";
 
 /** Thrown if a page requests a topic or group that does not exist. */
 export class UnknownNameFailure extends Failure {

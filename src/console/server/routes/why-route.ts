@@ -1,7 +1,7 @@
 import type { Context, Hono } from "hono";
-import { why } from "../../../admin/why/why.js";
-import type { ServedCluster } from "../served-cluster.js";
-import { FieldFailure, wholeNumberParam } from "./request-fields.js";
+import { why } from "../../../admin/why/why.ts";
+import type { ServedCluster } from "../served-cluster.ts";
+import { FieldFailure, wholeNumberParam } from "./request-fields.ts";
 
 /** Adds the route that explains why a consumer group has not received a record. */
 export function addWhyRoute(app: Hono, { target }: ServedCluster): void {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { rightText } from "../../../admin/access/rights.js";
-import type { ConsoleEvent } from "../../event.js";
-import { rightsForEvent } from "./event-rights.js";
+import { rightText } from "../../../admin/access/rights.ts";
+import type { ConsoleEvent } from "../../event.ts";
+import { rightsForEvent } from "./event-rights.ts";
 
 const needsOf = (event: Omit<ConsoleEvent, "seq" | "tNs" | "broker">): string[] | undefined =>
   rightsForEvent({ seq: 1, tNs: 0, broker: 1, ...event })?.map(rightText);

@@ -1,7 +1,7 @@
-import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../../admin/access/rights.js";
-import { ConfigResource } from "../../../core/metadata/image.js";
-import type { ConsoleEvent } from "../../event.js";
-import { topicOf } from "../../outage.js";
+import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../../admin/access/rights.ts";
+import { ConfigResource } from "../../../core/metadata/image.ts";
+import type { ConsoleEvent } from "../../event.ts";
+import { topicOf } from "../../outage.ts";
 
 const OPERATOR = [onCluster("describe")];
 

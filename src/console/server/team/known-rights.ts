@@ -1,12 +1,12 @@
-import { OPERATIONS } from "../../../admin/access/acl-operations.js";
-import { fetchClusterOperations, fetchTopicOperations, mayDescribe } from "../../../admin/access/allowed-operations.js";
-import { DeniedFailure, onCluster, onGroup, onTopic, type Right } from "../../../admin/access/rights.js";
-import type { Admin } from "../../../admin/admin.js";
-import { NotAcceptedFailure } from "../../../admin/client/connection-advice.js";
-import { Failure, type FailureCode } from "../../../runtime/failure.js";
-import { dropOldest } from "../feed/committed-changes.js";
-import { listKnownGroups } from "../groups.js";
-import type { Target } from "../target.js";
+import { OPERATIONS } from "../../../admin/access/acl-operations.ts";
+import { fetchClusterOperations, fetchTopicOperations, mayDescribe } from "../../../admin/access/allowed-operations.ts";
+import { DeniedFailure, onCluster, onGroup, onTopic, type Right } from "../../../admin/access/rights.ts";
+import type { Admin } from "../../../admin/admin.ts";
+import { NotAcceptedFailure } from "../../../admin/client/connection-advice.ts";
+import { Failure, type FailureCode } from "../../../runtime/failure.ts";
+import { dropOldest } from "../feed/committed-changes.ts";
+import { listKnownGroups } from "../groups.ts";
+import type { Target } from "../target.ts";
 
 const DESCRIBE = 1 << OPERATIONS.describe;
 const MAX_PROBES = 2_000;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { LoginThrottle } from "./login-throttle.js";
+import { LoginThrottle } from "./login-throttle.ts";
 
 test("parallel guesses are limited for one name from many addresses, and for many names from one address", () => {
   const throttle = new LoginThrottle();

@@ -1,4 +1,4 @@
-import { dropOldest } from "../feed/committed-changes.js";
+import { dropOldest } from "../feed/committed-changes.ts";
 
 const FREE_FAILURES = { user: 3, address: 20 } as const;
 const FIRST_DELAY_MS = 1_000;

@@ -1,8 +1,8 @@
-import { parseBootstrapServers } from "../../../admin/client/addresses.js";
-import { type Address, BrokerLink } from "../../../admin/client/broker-link.js";
-import type { ClientRuntime, PersonalLogin } from "../../../admin/client/client-runtime.js";
-import { Failure, NoResponseFailure } from "../../../runtime/failure.js";
-import type { Target } from "../target.js";
+import { parseBootstrapServers } from "../../../admin/client/addresses.ts";
+import { type Address, BrokerLink } from "../../../admin/client/broker-link.ts";
+import type { ClientRuntime, PersonalLogin } from "../../../admin/client/client-runtime.ts";
+import { Failure, NoResponseFailure } from "../../../runtime/failure.ts";
+import type { Target } from "../target.ts";
 
 const LOGIN_TIMEOUT_MS = 5_000;
 const SCRAM = ["SCRAM-SHA-512", "SCRAM-SHA-256"];

@@ -1,5 +1,5 @@
 import { getPath } from "hono/utils/url";
-import { CLUSTERS_PATH } from "../../shapes.js";
+import { CLUSTERS_PATH } from "../../shapes.ts";
 
 const PREFIX = new RegExp(`^${CLUSTERS_PATH}/([\\w-]+)(?=/|$)`);
 const MAX_PATH_CHARS = 2_000;

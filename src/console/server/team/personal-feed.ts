@@ -1,10 +1,10 @@
-import type { ConsoleEvent, Hello } from "../../event.js";
-import type { StreamedFeed } from "../feed/event-response.js";
-import type { ConsoleFeed, ReportedEvent, Watcher } from "../feed/feed.js";
-import type { RouteFeed } from "../served-cluster.js";
-import { rightsForEvent } from "./event-rights.js";
-import type { KnownRights } from "./known-rights.js";
-import type { Login } from "./logins.js";
+import type { ConsoleEvent, Hello } from "../../event.ts";
+import type { StreamedFeed } from "../feed/event-response.ts";
+import type { ConsoleFeed, ReportedEvent, Watcher } from "../feed/feed.ts";
+import type { RouteFeed } from "../served-cluster.ts";
+import { rightsForEvent } from "./event-rights.ts";
+import type { KnownRights } from "./known-rights.ts";
+import type { Login } from "./logins.ts";
 
 /** Pause between two checks of a stream's new events, in ms. Each may list all topics. */
 const CHECK_PAUSE_MS = 1_000;

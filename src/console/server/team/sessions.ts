@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
-import type { ScheduledCall } from "../../../admin/client/client-runtime.js";
-import { Failure } from "../../../runtime/failure.js";
-import type { Login } from "./logins.js";
-import { PersonalRoutes, type RecordedCluster } from "./personal-routes.js";
+import type { ScheduledCall } from "../../../admin/client/client-runtime.ts";
+import { Failure } from "../../../runtime/failure.ts";
+import type { Login } from "./logins.ts";
+import { PersonalRoutes, type RecordedCluster } from "./personal-routes.ts";
 
 export const CHECK_MS = 60_000;
 const IDLE_MS = 3_600_000;

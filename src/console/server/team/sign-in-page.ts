@@ -1,8 +1,8 @@
 import type { Context } from "hono";
 import { html } from "hono/html";
-import { sendPage } from "../built-files.js";
-import { contentSecurityPolicy, SIGN_IN_PATH } from "../guard.js";
-import { prefixOf } from "./paths.js";
+import { sendPage } from "../built-files.ts";
+import { contentSecurityPolicy, SIGN_IN_PATH } from "../guard.ts";
+import { prefixOf } from "./paths.ts";
 
 export interface SignInPage {
   readonly cluster: string;

@@ -1,11 +1,11 @@
 import type { ClientAuth, Configuration, CustomFetch, TokenEndpointResponse } from "openid-client";
-import { Failure, messageOf, NoResponseFailure } from "../../../runtime/failure.js";
-import { exchange } from "../../../runtime/http/http-exchange.js";
-import { proxyFor } from "../../../runtime/http/proxy.js";
-import { loadLibrary } from "../../../runtime/libraries/load-library.js";
-import type { Target } from "../target.js";
-import { type Login, rejectionOf, runtimeOf, signedOut } from "./logins.js";
-import { Tokens } from "./tokens.js";
+import { Failure, messageOf, NoResponseFailure } from "../../../runtime/failure.ts";
+import { exchange } from "../../../runtime/http/http-exchange.ts";
+import { proxyFor } from "../../../runtime/http/proxy.ts";
+import { loadLibrary } from "../../../runtime/libraries/load-library.ts";
+import type { Target } from "../target.ts";
+import { type Login, rejectionOf, runtimeOf, signedOut } from "./logins.ts";
+import { Tokens } from "./tokens.ts";
 
 const TIMEOUT_MS = 10_000;
 const MAX_RESPONSE_BYTES = 1024 * 1024;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Failure, NoResponseFailure } from "../../../runtime/failure.js";
-import { signedOut } from "./logins.js";
-import { Tokens } from "./tokens.js";
+import { type Failure, NoResponseFailure } from "../../../runtime/failure.ts";
+import { signedOut } from "./logins.ts";
+import { Tokens } from "./tokens.ts";
 
 const FIRST = { access_token: "0", token_type: "bearer", expires_in: 100 } as const;
 

@@ -1,6 +1,6 @@
 import type { TokenEndpointResponse } from "openid-client";
-import { Failure } from "../../../runtime/failure.js";
-import { signedOut } from "./logins.js";
+import { Failure } from "../../../runtime/failure.ts";
+import { signedOut } from "./logins.ts";
 
 /** Connections log in again after 85 % of a token's lifetime, and must find a new one then. */
 const RENEWAL_SHARE = 0.7;

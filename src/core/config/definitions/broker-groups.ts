@@ -1,4 +1,4 @@
-import { boolean, className, INT_MAX, ignored, int, list, long, short, text } from "../definition.js";
+import { boolean, className, INT_MAX, ignored, int, list, long, short, text } from "../definition.ts";
 
 /** Configs for classic groups, consumer groups, streams groups and the offsets topic. */
 export const brokerGroups = [

@@ -1,4 +1,4 @@
-import { boolean, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
+import { boolean, double, ignored, int, LONG_MAX, list, long, text } from "../definition.ts";
 
 /** Configs for log directories, segments, retention and compaction, including topic defaults. */
 export const brokerLog = [

@@ -1,4 +1,4 @@
-import { INT_MAX, ignored, int, list, long, required, text } from "../definition.js";
+import { INT_MAX, ignored, int, list, long, required, text } from "../definition.ts";
 
 /** Configs for listeners, sockets, connections and request limits. */
 export const brokerNetwork = [

@@ -1,5 +1,5 @@
-import { boolean, className, ignored, int, LONG_MAX, list, long, required, text } from "../definition.js";
-import { MIN_MEMORY_LIMIT_BYTES } from "../memory/budget.js";
+import { boolean, className, ignored, int, LONG_MAX, list, long, required, text } from "../definition.ts";
+import { MIN_MEMORY_LIMIT_BYTES } from "../memory/budget.ts";
 
 /** General node and topic configs, and Holdfast's own configs. */
 export const brokerNode = [

@@ -1,4 +1,4 @@
-import { boolean, ignored, int, list, long, text } from "../definition.js";
+import { boolean, ignored, int, list, long, text } from "../definition.ts";
 
 /** Configs for the controller quorum and the metadata log. */
 export const brokerQuorum = [

@@ -1,4 +1,4 @@
-import { className, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
+import { className, ignored, int, LONG_MAX, list, long, text } from "../definition.ts";
 
 /** Configs for quotas and metrics. */
 export const brokerQuotas = [

@@ -1,4 +1,4 @@
-import { boolean, ignored, int, long, text } from "../definition.js";
+import { boolean, ignored, int, long, text } from "../definition.ts";
 
 /** Configs for replication, such as how followers fetch from leaders. */
 export const brokerReplication = [

@@ -1,4 +1,4 @@
-import { boolean, className, double, ignored, int, list, long, password, short, text } from "../definition.js";
+import { boolean, className, double, ignored, int, list, long, password, short, text } from "../definition.ts";
 
 /** SASL configs. */
 export const brokerSasl = [

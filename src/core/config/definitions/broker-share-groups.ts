@@ -1,4 +1,4 @@
-import { boolean, ignored, int, list, short, text } from "../definition.js";
+import { boolean, ignored, int, list, short, text } from "../definition.ts";
 
 /** Configs for share groups and their state. */
 export const brokerShareGroups = [

@@ -1,4 +1,4 @@
-import { boolean, double, ignored, int, LONG_MAX, long, text } from "../definition.js";
+import { boolean, double, ignored, int, LONG_MAX, long, text } from "../definition.ts";
 
 /** Configs for tiered storage. */
 export const brokerTieredStorage = [

@@ -1,4 +1,4 @@
-import { boolean, className, ignored, list, long, password, text } from "../definition.js";
+import { boolean, className, ignored, list, long, password, text } from "../definition.ts";
 
 /** Configs for TLS, principals and delegation tokens. */
 export const brokerTls = [

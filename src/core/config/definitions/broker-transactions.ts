@@ -1,4 +1,4 @@
-import { boolean, ignored, int, short } from "../definition.js";
+import { boolean, ignored, int, short } from "../definition.ts";
 
 /** Configs for transactions and producer ids. */
 export const brokerTransactions = [

@@ -1,4 +1,4 @@
-import { int, list } from "../definition.js";
+import { int, list } from "../definition.ts";
 
 /** Configs for client metrics subscriptions (KIP-714). */
 export const clientMetricsConfigs = [

@@ -1,4 +1,4 @@
-import { boolean, ignored, int, list, long, text } from "../definition.js";
+import { boolean, ignored, int, list, long, text } from "../definition.ts";
 
 /** Group-level configs. Their defaults come from the broker configs in `synonyms`. */
 export const groupConfigs = [

@@ -1,4 +1,4 @@
-import { boolean, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
+import { boolean, double, ignored, int, LONG_MAX, list, long, text } from "../definition.ts";
 
 /** Topic-level configs. Their defaults come from the broker configs in `synonyms`. */
 export const topicConfigs = [

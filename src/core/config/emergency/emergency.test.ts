@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatConfigEntry, parseForcedConfigs } from "./forced-configs.js";
-import { parseSkippedRecords } from "./skipped-records.js";
+import { formatConfigEntry, parseForcedConfigs } from "./forced-configs.ts";
+import { parseSkippedRecords } from "./skipped-records.ts";
 
 test("forced configs may have separators in their groups and values", () => {
   const entries = [

@@ -1,7 +1,7 @@
-import { brokerDefinitions, dynamicOnlyDefinitions, groupDefinitions, topicDefinitions } from "../catalogue.js";
-import type { ConfigDefinition } from "../definition.js";
-import { baseConfigName } from "../synonyms.js";
-import { parseValue } from "../values.js";
+import { brokerDefinitions, dynamicOnlyDefinitions, groupDefinitions, topicDefinitions } from "../catalogue.ts";
+import type { ConfigDefinition } from "../definition.ts";
+import { baseConfigName } from "../synonyms.ts";
+import { parseValue } from "../values.ts";
 
 export const FORCE_CONFIGS = "holdfast.force.configs";
 

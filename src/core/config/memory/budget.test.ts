@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { brokerSettings, NO_OVERRIDES } from "../settings.js";
-import { brokerConfigOf } from "../testing/broker-config.js";
-import { budgetWarning, type MemoryBudget, memoryBudget } from "./budget.js";
+import { brokerSettings, NO_OVERRIDES } from "../settings.ts";
+import { brokerConfigOf } from "../testing/broker-config.ts";
+import { budgetWarning, type MemoryBudget, memoryBudget } from "./budget.ts";
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;

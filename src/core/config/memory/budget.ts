@@ -1,4 +1,4 @@
-import { formatBytes } from "../../base/text.js";
+import { formatBytes } from "../../base/text.ts";
 
 const MIB = 2 ** 20;
 const UNLIMITED = Number.POSITIVE_INFINITY;

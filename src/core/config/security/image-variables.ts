@@ -1,11 +1,11 @@
-import { type ConfigFiles, MISSING_FILE } from "../config-files.js";
-import { ListenerValues } from "../listener-values.js";
-import type { NodeConfig } from "../node-config.js";
-import { formatJaas, jaasPropertyName } from "./jaas.js";
-import { JaasFile } from "./jaas-file.js";
-import { usesSasl, usesTls } from "./login-settings.js";
-import type { SaslMechanism } from "./mechanisms/mechanism.js";
-import { findMechanism, MECHANISMS } from "./mechanisms/registry.js";
+import { type ConfigFiles, MISSING_FILE } from "../config-files.ts";
+import { ListenerValues } from "../listener-values.ts";
+import type { NodeConfig } from "../node-config.ts";
+import { formatJaas, jaasPropertyName } from "./jaas.ts";
+import { JaasFile } from "./jaas-file.ts";
+import { usesSasl, usesTls } from "./login-settings.ts";
+import type { SaslMechanism } from "./mechanisms/mechanism.ts";
+import { findMechanism, MECHANISMS } from "./mechanisms/registry.ts";
 
 // The variables with which the images apache/kafka, confluentinc/cp-kafka and bitnami/kafka configure
 // TLS and SASL, although they are not named after a config.

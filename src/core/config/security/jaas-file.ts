@@ -1,5 +1,5 @@
-import type { ConfigFiles } from "../config-files.js";
-import { formatJaas, type JaasEntry, type JaasModule, parseJaasFile } from "./jaas.js";
+import type { ConfigFiles } from "../config-files.ts";
+import { formatJaas, type JaasEntry, type JaasModule, parseJaasFile } from "./jaas.ts";
 
 const PROPERTY = "java.security.auth.login.config";
 /** Variables with the JVM's options. The last definition of a system property applies. */

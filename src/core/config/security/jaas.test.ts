@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type JaasEntry, parseJaas, parseJaasFile } from "./jaas.js";
+import { type JaasEntry, parseJaas, parseJaasFile } from "./jaas.ts";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule";
 

@@ -1,9 +1,9 @@
-import { ListenerValues } from "../listener-values.js";
-import type { NodeConfig, SecurityProtocol } from "../node-config.js";
-import type { SettingProblem } from "../problems.js";
-import { JAAS_FILE_HINT, type JaasEntry, jaasPropertyName, parseJaas } from "./jaas.js";
-import type { SaslMechanism, SaslSettings } from "./mechanisms/mechanism.js";
-import { findMechanism, MECHANISM_NAMES } from "./mechanisms/registry.js";
+import { ListenerValues } from "../listener-values.ts";
+import type { NodeConfig, SecurityProtocol } from "../node-config.ts";
+import type { SettingProblem } from "../problems.ts";
+import { JAAS_FILE_HINT, type JaasEntry, jaasPropertyName, parseJaas } from "./jaas.ts";
+import type { SaslMechanism, SaslSettings } from "./mechanisms/mechanism.ts";
+import { findMechanism, MECHANISM_NAMES } from "./mechanisms/registry.ts";
 
 export function usesTls(protocol: SecurityProtocol): boolean {
   return protocol === 1 || protocol === 3;

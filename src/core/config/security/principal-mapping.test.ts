@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PrincipalMapping } from "./principal-mapping.js";
+import { PrincipalMapping } from "./principal-mapping.ts";
 
 function mapSubject(rules: string, subject: string): string | null {
   const mapping = PrincipalMapping.parse(rules);

@@ -1,4 +1,4 @@
-import { fromJavaPattern } from "./java-pattern.js";
+import { fromJavaPattern } from "./java-pattern.ts";
 
 /** A rule that converts the subject of a certificate to a user name (KIP-371). */
 interface MappingRule {

@@ -1,5 +1,5 @@
-import type { ListenerConfig, NodeConfig } from "../node-config.js";
-import { usesSasl, usesTls } from "./login-settings.js";
+import type { ListenerConfig, NodeConfig } from "../node-config.ts";
+import { usesSasl, usesTls } from "./login-settings.ts";
 
 export const REGISTRY_PROTOCOL = "holdfast.schema.registry.protocol";
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];

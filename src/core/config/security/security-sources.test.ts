@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import type { NodeConfig } from "../node-config.js";
-import { nodeConfigFrom } from "../node-config-from.js";
-import { parseProperties } from "../properties.js";
-import { formatJaas, parseJaas, parseJaasFile } from "./jaas.js";
-import { listenerMechanisms, peerLogin } from "./login-settings.js";
-import { PLAIN as PLAIN_MECHANISM, plainUsers } from "./mechanisms/passwords.js";
+import { SeededRandom } from "../../base/random.ts";
+import type { NodeConfig } from "../node-config.ts";
+import { nodeConfigFrom } from "../node-config-from.ts";
+import { parseProperties } from "../properties.ts";
+import { formatJaas, parseJaas, parseJaasFile } from "./jaas.ts";
+import { listenerMechanisms, peerLogin } from "./login-settings.ts";
+import { PLAIN as PLAIN_MECHANISM, plainUsers } from "./mechanisms/passwords.ts";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const NODE = `

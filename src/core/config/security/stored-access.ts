@@ -1,10 +1,10 @@
 // Apache Kafka stores dynamic configs that Holdfast reads only from a node's file, and would reject in a request.
-import { brokerDefinitions } from "../catalogue.js";
-import { isFixedWhileRunning } from "../config-rules.js";
-import type { NodeConfig } from "../node-config.js";
-import { type BrokerOverrides, usableText } from "../settings.js";
-import { baseConfigName } from "../synonyms.js";
-import { parseValue } from "../values.js";
+import { brokerDefinitions } from "../catalogue.ts";
+import { isFixedWhileRunning } from "../config-rules.ts";
+import type { NodeConfig } from "../node-config.ts";
+import { type BrokerOverrides, usableText } from "../settings.ts";
+import { baseConfigName } from "../synonyms.ts";
+import { parseValue } from "../values.ts";
 
 const ACCESS = /^(listener|ssl\.|sasl\.(?!login\.refresh)|principal\.|connections\.max\.reauth)/;
 const LIMITS = /retention|cleanup|compaction|^max\.connection/;

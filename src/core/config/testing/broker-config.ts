@@ -1,5 +1,5 @@
-import type { NodeConfig } from "../node-config.js";
-import { nodeConfigOf } from "../node-config-from.js";
+import type { NodeConfig } from "../node-config.ts";
+import { nodeConfigOf } from "../node-config-from.ts";
 
 /**
  * Returns the configuration of a broker-only node with id 1. `properties` are added to the required

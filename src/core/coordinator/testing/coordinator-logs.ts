@@ -1,15 +1,15 @@
-import { ErrorCode } from "../../protocol/errors.js";
+import { ErrorCode } from "../../protocol/errors.ts";
 import type {
   CoordinatorAppend,
   CoordinatorObserver,
   CoordinatorPort,
   TransactionOptions,
-} from "../../replication/coordinator-port.js";
-import type { Log } from "../../storage/log.js";
-import { DEFAULT_LOG_CONFIG } from "../../storage/log-config.js";
-import type { LogManager } from "../../storage/log-manager.js";
-import { openManager, TEST_TOPIC_ID } from "../../storage/testing/opened.js";
-import { TestPorts } from "../../storage/testing/ports.js";
+} from "../../replication/coordinator-port.ts";
+import type { Log } from "../../storage/log.ts";
+import { DEFAULT_LOG_CONFIG } from "../../storage/log-config.ts";
+import type { LogManager } from "../../storage/log-manager.ts";
+import { openManager, TEST_TOPIC_ID } from "../../storage/testing/opened.ts";
+import { TestPorts } from "../../storage/testing/ports.ts";
 
 /**
  * A `CoordinatorPort` whose logs are on an in-memory disk. The test controls which partitions this

@@ -1,5 +1,5 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { Partitions } from "../modern/partitions.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { Partitions } from "../modern/partitions.ts";
 
 /** The information that assignors need about a member. */
 export interface AssignorMember {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import type { Partitions } from "../modern/partitions.js";
-import type { Assignor, AssignorMember, MemberAssignment } from "./assignor.js";
-import { assignRanges } from "./range.js";
-import { assignUniformly } from "./uniform.js";
+import { SeededRandom } from "../../base/random.ts";
+import type { Partitions } from "../modern/partitions.ts";
+import type { Assignor, AssignorMember, MemberAssignment } from "./assignor.ts";
+import { assignRanges } from "./range.ts";
+import { assignUniformly } from "./uniform.ts";
 
 const NONE: Partitions = new Map();
 const ASSIGNORS = { uniform: assignUniformly, range: assignRanges };

@@ -1,4 +1,4 @@
-import { type Assignor, type AssignorMember, type MemberAssignment, subscribersByTopic } from "./assignor.js";
+import { type Assignor, type AssignorMember, type MemberAssignment, subscribersByTopic } from "./assignor.ts";
 
 /**
  * Assigns each subscriber of a topic a contiguous range of the topic's partitions (Kafka:

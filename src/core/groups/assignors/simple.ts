@@ -1,6 +1,6 @@
-import type { Uuid } from "../../base/uuid.js";
-import { hasPartition } from "../modern/partitions.js";
-import { type AssignorMember, addPartition, type MemberAssignment, subscribersByTopic } from "./assignor.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { hasPartition } from "../modern/partitions.ts";
+import { type AssignorMember, addPartition, type MemberAssignment, subscribersByTopic } from "./assignor.ts";
 
 /** A partition, and how many more members it needs. */
 interface Places {

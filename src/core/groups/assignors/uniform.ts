@@ -1,14 +1,14 @@
-import type { Uuid } from "../../base/uuid.js";
-import { hasPartition } from "../modern/partitions.js";
-import { cached } from "../modern/topic-lists.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { hasPartition } from "../modern/partitions.ts";
+import { cached } from "../modern/topic-lists.ts";
 import {
   type Assignor,
   type AssignorMember,
   addPartition,
   type MemberAssignment,
   subscribersByTopic,
-} from "./assignor.js";
-import { LoadOrder } from "./load-order.js";
+} from "./assignor.ts";
+import { LoadOrder } from "./load-order.ts";
 
 /**
  * Assigns about the same number of partitions to each member, and moves as few partitions as

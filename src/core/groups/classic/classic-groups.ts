@@ -1,17 +1,17 @@
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import type { Group } from "../group.js";
-import type { GroupHost, GroupManager } from "../group-manager.js";
-import { newGroupRecord, restoreGroup } from "../group-records.js";
-import type { GroupClient, JoinRequest, JoinResponse, Reply } from "../group-request.js";
-import { ClassicGroup } from "./group.js";
-import { ClassicJoin } from "./join.js";
-import { classicHeartbeat, classicLeave, removeClassicMembers } from "./leave.js";
-import type { ClassicProtocol } from "./protocol.js";
-import { ClassicRebalance, joinErrorResponse } from "./rebalance.js";
-import { ClassicSync } from "./sync.js";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import type { Group } from "../group.ts";
+import type { GroupHost, GroupManager } from "../group-manager.ts";
+import { newGroupRecord, restoreGroup } from "../group-records.ts";
+import type { GroupClient, JoinRequest, JoinResponse, Reply } from "../group-request.ts";
+import { ClassicGroup } from "./group.ts";
+import { ClassicJoin } from "./join.ts";
+import { classicHeartbeat, classicLeave, removeClassicMembers } from "./leave.ts";
+import type { ClassicProtocol } from "./protocol.ts";
+import { ClassicRebalance, joinErrorResponse } from "./rebalance.ts";
+import { ClassicSync } from "./sync.ts";
 
 /** Manages the classic groups of a shard. */
 export class ClassicGroups implements GroupManager<ClassicGroup> {

@@ -1,8 +1,8 @@
-import { EMPTY_BYTES } from "../../base/bytes.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Group } from "../group.js";
-import { type DescribedGroup, errorDescription } from "../group-description.js";
-import { ClassicGroup } from "./group.js";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Group } from "../group.ts";
+import { type DescribedGroup, errorDescription } from "../group-description.ts";
+import { ClassicGroup } from "./group.ts";
 
 /** First version of DescribeGroups that returns an error for an unknown group (KIP-1043). */
 const GROUP_NOT_FOUND_VERSION = 6;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeAssignment, encodeSubscription } from "../../client/consumer-protocol.js";
-import { assignmentOf, errorOf, GroupLab, type LabMember } from "../testing/group-lab.js";
+import { encodeAssignment, encodeSubscription } from "../../client/consumer-protocol.ts";
+import { assignmentOf, errorOf, GroupLab, type LabMember } from "../testing/group-lab.ts";
 
 /** Creates a stable group with these members. The first member is the leader. */
 function stabilize(lab: GroupLab, ...members: LabMember[]): void {

@@ -1,14 +1,14 @@
-import { assert } from "../../base/assert.js";
-import { type CoordinatorRecord, tombstone } from "../../coordinator/coordinator-result.js";
-import { decode } from "../../protocol/codec.js";
-import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/subscription.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { Group } from "../group.js";
-import type { CommitRequest, JoinResponse, Reply } from "../group-request.js";
-import type { CommittedOffset } from "../offsets/table.js";
-import { ClassicMember, type MemberProtocol, memberBytes } from "./member.js";
+import { assert } from "../../base/assert.ts";
+import { type CoordinatorRecord, tombstone } from "../../coordinator/coordinator-result.ts";
+import { decode } from "../../protocol/codec.ts";
+import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/subscription.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { Group } from "../group.ts";
+import type { CommitRequest, JoinResponse, Reply } from "../group-request.ts";
+import type { CommittedOffset } from "../offsets/table.ts";
+import { ClassicMember, type MemberProtocol, memberBytes } from "./member.ts";
 
 /**
  * The states of a classic group (Kafka: ClassicGroupState).

@@ -1,8 +1,8 @@
-import { nameOf } from "../../base/topic-partition.js";
-import { decodeAssignment, decodeSubscription } from "../../client/consumer-protocol.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { ClassicGroup } from "./group.js";
-import type { ClassicMember } from "./member.js";
+import { nameOf } from "../../base/topic-partition.ts";
+import { decodeAssignment, decodeSubscription } from "../../client/consumer-protocol.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { ClassicGroup } from "./group.ts";
+import type { ClassicMember } from "./member.ts";
 
 /**
  * Returns whether the member had to give up a partition that nobody has been assigned yet. A

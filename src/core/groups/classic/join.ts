@@ -1,14 +1,14 @@
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { groupRecord } from "../group-records.js";
-import type { GroupClient, JoinRequest, JoinResponse, Reply } from "../group-request.js";
-import { type GroupSettings, NEW_MEMBER_JOIN_TIMEOUT_MS } from "../group-settings.js";
-import { newMemberId } from "../member-id.js";
-import type { ClassicGroup } from "./group.js";
-import { owesRebalance } from "./handover.js";
-import { ClassicMember, copyProtocols } from "./member.js";
-import { type ClassicRebalance, joinErrorResponse, joinResponseFor } from "./rebalance.js";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { groupRecord } from "../group-records.ts";
+import type { GroupClient, JoinRequest, JoinResponse, Reply } from "../group-request.ts";
+import { type GroupSettings, NEW_MEMBER_JOIN_TIMEOUT_MS } from "../group-settings.ts";
+import { newMemberId } from "../member-id.ts";
+import type { ClassicGroup } from "./group.ts";
+import { owesRebalance } from "./handover.ts";
+import { ClassicMember, copyProtocols } from "./member.ts";
+import { type ClassicRebalance, joinErrorResponse, joinResponseFor } from "./rebalance.ts";
 
 /**
  * First version of JoinGroup that returns an id to a new member, which must then join again with

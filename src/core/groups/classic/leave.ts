@@ -1,9 +1,9 @@
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { HeartbeatBody, LeaveRequest } from "../group-request.js";
-import type { ClassicGroup } from "./group.js";
-import type { ClassicMember } from "./member.js";
-import type { ClassicRebalance } from "./rebalance.js";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { HeartbeatBody, LeaveRequest } from "../group-request.ts";
+import type { ClassicGroup } from "./group.ts";
+import type { ClassicMember } from "./member.ts";
+import type { ClassicRebalance } from "./rebalance.ts";
 
 export interface LeaveResult {
   readonly memberId: string;

@@ -1,6 +1,6 @@
-import { EMPTY_BYTES, equalBytes } from "../../base/bytes.js";
-import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.js";
-import type { JoinResponse, Reply, SyncResponse } from "../group-request.js";
+import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.ts";
+import type { JoinResponse, Reply, SyncResponse } from "../group-request.ts";
 
 /**
  * An assignment strategy that a member supports, with the metadata that the member sends to the

@@ -1,5 +1,5 @@
-import type { CoordinatorResult } from "../../coordinator/coordinator-result.js";
-import type { Group } from "../group.js";
+import type { CoordinatorResult } from "../../coordinator/coordinator-result.ts";
+import type { Group } from "../group.ts";
 import type {
   GroupClient,
   HeartbeatBody,
@@ -9,8 +9,8 @@ import type {
   Reply,
   SyncRequest,
   SyncResponse,
-} from "../group-request.js";
-import type { LeaveResult } from "./leave.js";
+} from "../group-request.ts";
+import type { LeaveResult } from "./leave.ts";
 
 /** Handles JoinGroup, SyncGroup, Heartbeat and LeaveGroup for groups of one type. */
 export interface ClassicProtocol<G extends Group> {

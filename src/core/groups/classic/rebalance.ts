@@ -1,16 +1,16 @@
-import { EMPTY_BYTES } from "../../base/bytes.js";
-import type { EventFeed } from "../../base/events.js";
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Group } from "../group.js";
-import type { GroupHost } from "../group-manager.js";
-import { groupRecord } from "../group-records.js";
-import type { JoinResponse, SyncResponse } from "../group-request.js";
-import type { GroupSettings } from "../group-settings.js";
-import type { MemberTimeouts } from "../member-timeouts.js";
-import { ClassicGroup } from "./group.js";
-import type { ClassicMember } from "./member.js";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { EventFeed } from "../../base/events.ts";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Group } from "../group.ts";
+import type { GroupHost } from "../group-manager.ts";
+import { groupRecord } from "../group-records.ts";
+import type { JoinResponse, SyncResponse } from "../group-request.ts";
+import type { GroupSettings } from "../group-settings.ts";
+import type { MemberTimeouts } from "../member-timeouts.ts";
+import { ClassicGroup } from "./group.ts";
+import type { ClassicMember } from "./member.ts";
 
 /**
  * The two phases of a rebalance of a classic group (Kafka: GroupMetadataManager).

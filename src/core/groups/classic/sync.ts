@@ -1,12 +1,12 @@
-import { EMPTY_BYTES } from "../../base/bytes.js";
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { groupRecord } from "../group-records.js";
-import type { Reply, SyncRequest, SyncResponse } from "../group-request.js";
-import type { ClassicGroup } from "./group.js";
-import type { ClassicMember } from "./member.js";
-import type { ClassicRebalance } from "./rebalance.js";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { groupRecord } from "../group-records.ts";
+import type { Reply, SyncRequest, SyncResponse } from "../group-request.ts";
+import type { ClassicGroup } from "./group.ts";
+import type { ClassicMember } from "./member.ts";
+import type { ClassicRebalance } from "./rebalance.ts";
 
 /** Handles SyncGroup for classic groups (Kafka: GroupMetadataManager.classicGroupSync). */
 export class ClassicSync {

@@ -1,7 +1,7 @@
-import type { Assignor } from "../assignors/assignor.js";
-import { assignRanges } from "../assignors/range.js";
-import { assignUniformly } from "../assignors/uniform.js";
-import type { ConsumerMember } from "./member.js";
+import type { Assignor } from "../assignors/assignor.ts";
+import { assignRanges } from "../assignors/range.ts";
+import { assignUniformly } from "../assignors/uniform.ts";
+import type { ConsumerMember } from "./member.ts";
 
 /** Returns the assignor for a value of `group.remote.assignor`. */
 export function assignorNamed(name: string): Assignor {

@@ -1,8 +1,8 @@
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { copyProtocols } from "../classic/member.js";
-import { joinErrorResponse } from "../classic/rebalance.js";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { copyProtocols } from "../classic/member.ts";
+import { joinErrorResponse } from "../classic/rebalance.ts";
 import type {
   GroupClient,
   HeartbeatBody,
@@ -11,17 +11,17 @@ import type {
   Reply,
   SyncRequest,
   SyncResponse,
-} from "../group-request.js";
-import type { GroupSettings } from "../group-settings.js";
-import { newMemberId } from "../member-id.js";
-import { hasPartition } from "../modern/partitions.js";
-import { partitionsById, readSubscription, writeAssignment } from "./embedded-protocol.js";
-import { CONSUMER_PROTOCOL, type ConsumerGroup } from "./group.js";
-import { type ConsumerHeartbeats, isSameList, memberBeforeHeartbeat } from "./heartbeat.js";
-import type { Sender } from "./identity.js";
-import { type ClassicMemberMetadata, type ConsumerMember, MemberState } from "./member.js";
-import { GroupPlan } from "./plan.js";
-import type { ConsumerTimeouts } from "./timeouts.js";
+} from "../group-request.ts";
+import type { GroupSettings } from "../group-settings.ts";
+import { newMemberId } from "../member-id.ts";
+import { hasPartition } from "../modern/partitions.ts";
+import { partitionsById, readSubscription, writeAssignment } from "./embedded-protocol.ts";
+import { CONSUMER_PROTOCOL, type ConsumerGroup } from "./group.ts";
+import { type ConsumerHeartbeats, isSameList, memberBeforeHeartbeat } from "./heartbeat.ts";
+import type { Sender } from "./identity.ts";
+import { type ClassicMemberMetadata, type ConsumerMember, MemberState } from "./member.ts";
+import { GroupPlan } from "./plan.ts";
+import type { ConsumerTimeouts } from "./timeouts.ts";
 
 /**
  * First version of JoinGroup that returns an id to a new member, which must then join again with

@@ -1,37 +1,37 @@
-import type { EventFeed } from "../../base/events.js";
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import type { MetadataDelta } from "../../metadata/delta.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { ClassicGroups } from "../classic/classic-groups.js";
-import { ClassicGroup } from "../classic/group.js";
-import { type LeaveResult, leaveReason } from "../classic/leave.js";
-import type { ClassicProtocol } from "../classic/protocol.js";
-import { type ClassicRebalance, joinErrorResponse } from "../classic/rebalance.js";
-import type { Group } from "../group.js";
-import type { GroupConfigs } from "../group-configs.js";
-import type { GroupHost, GroupManager } from "../group-manager.js";
-import { groupRecord } from "../group-records.js";
+import type { EventFeed } from "../../base/events.ts";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import type { MetadataDelta } from "../../metadata/delta.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { ClassicGroups } from "../classic/classic-groups.ts";
+import { ClassicGroup } from "../classic/group.ts";
+import { type LeaveResult, leaveReason } from "../classic/leave.ts";
+import type { ClassicProtocol } from "../classic/protocol.ts";
+import { type ClassicRebalance, joinErrorResponse } from "../classic/rebalance.ts";
+import type { Group } from "../group.ts";
+import type { GroupConfigs } from "../group-configs.ts";
+import type { GroupHost, GroupManager } from "../group-manager.ts";
+import { groupRecord } from "../group-records.ts";
 import type {
   ConsumerHeartbeatRequest,
   ConsumerHeartbeatResponse,
   GroupClient,
   LeaveRequest,
-} from "../group-request.js";
-import type { GroupSettings } from "../group-settings.js";
-import type { MemberTimeouts } from "../member-timeouts.js";
-import { topicChanges } from "../modern/metadata-hash.js";
-import { Rejection } from "../modern/rejection.js";
-import { ClassicMembers } from "./classic-members.js";
-import { toClassicGroup } from "./conversion.js";
-import { leaveGroup, planRemoval } from "./departures.js";
-import { ConsumerGroup } from "./group.js";
-import { ConsumerHeartbeats } from "./heartbeat.js";
-import { type ConsumerMember, MemberState } from "./member.js";
-import type { GroupPlan } from "./plan.js";
-import { type RegexHost, RegexResolver } from "./regexes.js";
-import { CONSUMER_RECORDS, type ConsumerGroupStore, replayConsumerRecord } from "./replay.js";
-import { ConsumerTimeouts } from "./timeouts.js";
+} from "../group-request.ts";
+import type { GroupSettings } from "../group-settings.ts";
+import type { MemberTimeouts } from "../member-timeouts.ts";
+import { topicChanges } from "../modern/metadata-hash.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { ClassicMembers } from "./classic-members.ts";
+import { toClassicGroup } from "./conversion.ts";
+import { leaveGroup, planRemoval } from "./departures.ts";
+import { ConsumerGroup } from "./group.ts";
+import { ConsumerHeartbeats } from "./heartbeat.ts";
+import { type ConsumerMember, MemberState } from "./member.ts";
+import type { GroupPlan } from "./plan.ts";
+import { type RegexHost, RegexResolver } from "./regexes.ts";
+import { CONSUMER_RECORDS, type ConsumerGroupStore, replayConsumerRecord } from "./replay.ts";
+import { ConsumerTimeouts } from "./timeouts.ts";
 
 /**
  * Manages the consumer groups of a shard: their heartbeats, timeouts and records. `groups` also

@@ -1,18 +1,18 @@
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { ClassicGroup } from "../classic/group.js";
-import { ClassicMember } from "../classic/member.js";
-import type { GroupSettings } from "../group-settings.js";
-import { FIRST_EPOCH } from "../modern/group.js";
-import { metadataHash } from "../modern/metadata-hash.js";
-import { NO_PARTITIONS, type PartitionsWithEpochs } from "../modern/partitions.js";
-import { Rejection } from "../modern/rejection.js";
-import { partitionsById, readAssignment, readSubscription, writeAssignment } from "./embedded-protocol.js";
-import { CONSUMER_PROTOCOL, ConsumerGroup } from "./group.js";
-import { type ConsumerMember, MemberState, newMember } from "./member.js";
-import type { GroupPlan } from "./plan.js";
-import { currentAssignmentRecord, groupEpochRecord, memberRecord, targetEpochRecord, targetRecord } from "./records.js";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { ClassicGroup } from "../classic/group.ts";
+import { ClassicMember } from "../classic/member.ts";
+import type { GroupSettings } from "../group-settings.ts";
+import { FIRST_EPOCH } from "../modern/group.ts";
+import { metadataHash } from "../modern/metadata-hash.ts";
+import { NO_PARTITIONS, type PartitionsWithEpochs } from "../modern/partitions.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { partitionsById, readAssignment, readSubscription, writeAssignment } from "./embedded-protocol.ts";
+import { CONSUMER_PROTOCOL, ConsumerGroup } from "./group.ts";
+import { type ConsumerMember, MemberState, newMember } from "./member.ts";
+import type { GroupPlan } from "./plan.ts";
+import { currentAssignmentRecord, groupEpochRecord, memberRecord, targetEpochRecord, targetRecord } from "./records.ts";
 
 /** A consumer group, and the records that convert an existing group to it. */
 export interface ConvertedGroup {

@@ -1,14 +1,14 @@
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Group } from "../group.js";
-import type { ConsumerHeartbeatRequest } from "../group-request.js";
-import { Rejection } from "../modern/rejection.js";
-import { ConsumerGroup } from "./group.js";
-import type { HeartbeatResult } from "./heartbeat.js";
-import { leavingMember } from "./identity.js";
-import { type ConsumerMember, LEFT_STATIC_EPOCH } from "./member.js";
-import { GroupPlan } from "./plan.js";
-import { assignmentAfterStaticLeave } from "./reconciliation.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Group } from "../group.ts";
+import type { ConsumerHeartbeatRequest } from "../group-request.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { ConsumerGroup } from "./group.ts";
+import type { HeartbeatResult } from "./heartbeat.ts";
+import { leavingMember } from "./identity.ts";
+import { type ConsumerMember, LEFT_STATIC_EPOCH } from "./member.ts";
+import { GroupPlan } from "./plan.ts";
+import { assignmentAfterStaticLeave } from "./reconciliation.ts";
 
 /**
  * Handles the final heartbeat of a departing member. A static member can also leave temporarily.

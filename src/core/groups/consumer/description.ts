@@ -1,12 +1,12 @@
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69-consumer-group-describe.js";
-import type { ElementOf, Input } from "../../protocol/schema.js";
-import type { Group } from "../group.js";
-import { listPartitions, type Partitions } from "../modern/partitions.js";
-import { preferredAssignor } from "./assignors.js";
-import { ConsumerGroup } from "./group.js";
-import type { ConsumerMember } from "./member.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69-consumer-group-describe.ts";
+import type { ElementOf, Input } from "../../protocol/schema.ts";
+import type { Group } from "../group.ts";
+import { listPartitions, type Partitions } from "../modern/partitions.ts";
+import { preferredAssignor } from "./assignors.ts";
+import { ConsumerGroup } from "./group.ts";
+import type { ConsumerMember } from "./member.ts";
 
 export type DescribedConsumerGroup = ElementOf<Input<typeof ConsumerGroupDescribeResponse>["groups"]>;
 

@@ -1,12 +1,12 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { TopicsImage } from "../../metadata/image.js";
-import { decode } from "../../protocol/codec.js";
-import { ConsumerProtocolAssignment } from "../../protocol/consumer-protocol/assignment.js";
-import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/subscription.js";
-import { encodePrefixed } from "../../protocol/coordinator-record.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { Schema, Value } from "../../protocol/schema.js";
-import { listPartitions, type Partitions } from "../modern/partitions.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { decode } from "../../protocol/codec.ts";
+import { ConsumerProtocolAssignment } from "../../protocol/consumer-protocol/assignment.ts";
+import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/subscription.ts";
+import { encodePrefixed } from "../../protocol/coordinator-record.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { Schema, Value } from "../../protocol/schema.ts";
+import { listPartitions, type Partitions } from "../modern/partitions.ts";
 
 /**
  * Encodes and decodes the messages that members of a classic group exchange with their leader. In a

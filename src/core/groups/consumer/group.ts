@@ -1,13 +1,13 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Group } from "../group.js";
-import type { CommitRequest, FetchRequest } from "../group-request.js";
-import { ModernGroup } from "../modern/group.js";
-import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.js";
-import { mergeLists, topicSet, unionOf } from "../modern/topic-lists.js";
-import { type ConsumerMember, MemberState } from "./member.js";
-import { groupTombstones } from "./records.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Group } from "../group.ts";
+import type { CommitRequest, FetchRequest } from "../group-request.ts";
+import { ModernGroup } from "../modern/group.ts";
+import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.ts";
+import { mergeLists, topicSet, unionOf } from "../modern/topic-lists.ts";
+import { type ConsumerMember, MemberState } from "./member.ts";
+import { groupTombstones } from "./records.ts";
 
 /**
  * The states of a consumer group (Kafka: ConsumerGroupState).

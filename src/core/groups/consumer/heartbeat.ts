@@ -1,22 +1,22 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { ClassicGroup } from "../classic/group.js";
-import type { Group } from "../group.js";
-import type { GroupConfigs } from "../group-configs.js";
-import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse, GroupClient } from "../group-request.js";
-import type { GroupSettings } from "../group-settings.js";
-import { haveSamePartitions, listPartitions, type Partitions, toPartitions } from "../modern/partitions.js";
-import { Rejection } from "../modern/rejection.js";
-import { topicSet } from "../modern/topic-lists.js";
-import { type ConvertedGroup, toConsumerGroup } from "./conversion.js";
-import { ConsumerGroup } from "./group.js";
-import { identifySender, type Sender } from "./identity.js";
-import { type ConsumerMember, LEFT_STATIC_EPOCH, newMember } from "./member.js";
-import { GroupPlan } from "./plan.js";
-import { reconcile } from "./reconciliation.js";
-import { groupEpochRecord } from "./records.js";
-import { regexRejection } from "./regexes.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { ClassicGroup } from "../classic/group.ts";
+import type { Group } from "../group.ts";
+import type { GroupConfigs } from "../group-configs.ts";
+import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse, GroupClient } from "../group-request.ts";
+import type { GroupSettings } from "../group-settings.ts";
+import { haveSamePartitions, listPartitions, type Partitions, toPartitions } from "../modern/partitions.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { topicSet } from "../modern/topic-lists.ts";
+import { type ConvertedGroup, toConsumerGroup } from "./conversion.ts";
+import { ConsumerGroup } from "./group.ts";
+import { identifySender, type Sender } from "./identity.ts";
+import { type ConsumerMember, LEFT_STATIC_EPOCH, newMember } from "./member.ts";
+import { GroupPlan } from "./plan.ts";
+import { reconcile } from "./reconciliation.ts";
+import { groupEpochRecord } from "./records.ts";
+import { regexRejection } from "./regexes.ts";
 
 /**
  * The result of a heartbeat: the changes to the group, and the response to send once they are

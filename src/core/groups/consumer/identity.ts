@@ -1,9 +1,9 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ConsumerHeartbeatRequest } from "../group-request.js";
-import { isSubset, type Partitions } from "../modern/partitions.js";
-import { Rejection } from "../modern/rejection.js";
-import type { ConsumerGroup } from "./group.js";
-import { type ConsumerMember, LEFT_STATIC_EPOCH } from "./member.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ConsumerHeartbeatRequest } from "../group-request.ts";
+import { isSubset, type Partitions } from "../modern/partitions.ts";
+import { Rejection } from "../modern/rejection.ts";
+import type { ConsumerGroup } from "./group.ts";
+import { type ConsumerMember, LEFT_STATIC_EPOCH } from "./member.ts";
 
 /** The member that sent a heartbeat. */
 export interface Sender {

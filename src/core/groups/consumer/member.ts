@@ -1,5 +1,5 @@
-import type { MemberProtocol } from "../classic/member.js";
-import { NO_PARTITIONS, type PartitionsWithEpochs } from "../modern/partitions.js";
+import type { MemberProtocol } from "../classic/member.ts";
+import { NO_PARTITIONS, type PartitionsWithEpochs } from "../modern/partitions.ts";
 
 /** States of a member (Kafka: MemberState). */
 export const MemberState = {

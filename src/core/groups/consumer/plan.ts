@@ -1,12 +1,12 @@
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import type { TopicsImage } from "../../metadata/image.js";
-import { metadataHash } from "../modern/metadata-hash.js";
-import { haveSamePartitions, type Partitions } from "../modern/partitions.js";
-import { computeTargets } from "../modern/target-assignment.js";
-import { unionOf } from "../modern/topic-lists.js";
-import { assignorNamed, preferredAssignor } from "./assignors.js";
-import type { ConsumerGroup, ResolvedRegex } from "./group.js";
-import type { ConsumerMember } from "./member.js";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { metadataHash } from "../modern/metadata-hash.ts";
+import { haveSamePartitions, type Partitions } from "../modern/partitions.ts";
+import { computeTargets } from "../modern/target-assignment.ts";
+import { unionOf } from "../modern/topic-lists.ts";
+import { assignorNamed, preferredAssignor } from "./assignors.ts";
+import type { ConsumerGroup, ResolvedRegex } from "./group.ts";
+import type { ConsumerMember } from "./member.ts";
 import {
   currentAssignmentRecord,
   groupEpochRecord,
@@ -16,7 +16,7 @@ import {
   regexTombstone,
   targetEpochRecord,
   targetRecord,
-} from "./records.js";
+} from "./records.ts";
 
 /**
  * The changes that one request makes to a consumer group, both as records and as the resulting

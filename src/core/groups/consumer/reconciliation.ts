@@ -1,4 +1,4 @@
-import type { Uuid } from "../../base/uuid.js";
+import type { Uuid } from "../../base/uuid.ts";
 import {
   hasPartition,
   haveCommonPartition,
@@ -6,8 +6,8 @@ import {
   NO_PARTITIONS,
   type Partitions,
   type PartitionsWithEpochs,
-} from "../modern/partitions.js";
-import { type ConsumerMember, type CurrentAssignment, MemberState } from "./member.js";
+} from "../modern/partitions.ts";
+import { type ConsumerMember, type CurrentAssignment, MemberState } from "./member.ts";
 
 /** The target assignment of a member, and functions that check its partitions. */
 export interface ReconciliationTarget {

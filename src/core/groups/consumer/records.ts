@@ -1,7 +1,7 @@
-import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import { listPartitions, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.js";
-import type { ConsumerMember } from "./member.js";
+import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import { listPartitions, type Partitions, type PartitionsWithEpochs } from "../modern/partitions.ts";
+import type { ConsumerMember } from "./member.ts";
 
 const VERSION = 0;
 

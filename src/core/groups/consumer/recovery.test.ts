@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { ConsumerHeartbeatResponse } from "../group-request.js";
-import { GroupLab } from "../testing/group-lab.js";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { ConsumerHeartbeatResponse } from "../group-request.ts";
+import { GroupLab } from "../testing/group-lab.ts";
 
 // These tests cover consumer groups during coordinator failovers and failed log writes.
 

@@ -1,11 +1,11 @@
-import { expandedSize, MATCHES_PER_SLICE, MAX_REGEX_SIZE, matchCost } from "../../base/regex-size.js";
-import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import type { Patterns } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { Rejection } from "../modern/rejection.js";
-import type { ConsumerGroup, ResolvedRegex } from "./group.js";
-import { GroupPlan } from "./plan.js";
+import { expandedSize, MATCHES_PER_SLICE, MAX_REGEX_SIZE, matchCost } from "../../base/regex-size.ts";
+import { type CoordinatorResult, EMPTY_RESULT } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import type { Patterns } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { Rejection } from "../modern/rejection.ts";
+import type { ConsumerGroup, ResolvedRegex } from "./group.ts";
+import { GroupPlan } from "./plan.ts";
 
 /** Minimum interval between matching runs triggered by new topics, in ms. */
 const NEW_TOPICS_INTERVAL_MS = 10_000;

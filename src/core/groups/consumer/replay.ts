@@ -1,10 +1,10 @@
-import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import { copyProtocols } from "../classic/member.js";
-import type { GroupManager } from "../group-manager.js";
-import { type PartitionsWithEpochs, toPartitions } from "../modern/partitions.js";
-import type { ConsumerGroup } from "./group.js";
-import { type ConsumerMember, type CurrentAssignment, type MemberState, NO_ASSIGNMENT, newMember } from "./member.js";
+import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import { copyProtocols } from "../classic/member.ts";
+import type { GroupManager } from "../group-manager.ts";
+import { type PartitionsWithEpochs, toPartitions } from "../modern/partitions.ts";
+import type { ConsumerGroup } from "./group.ts";
+import { type ConsumerMember, type CurrentAssignment, type MemberState, NO_ASSIGNMENT, newMember } from "./member.ts";
 
 export const CONSUMER_RECORDS: GroupManager["recordTypes"] = [
   GroupRecords.ConsumerGroupMetadata,

@@ -1,7 +1,7 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ConsumerHeartbeatRequest } from "../group-request.js";
-import { Rejection } from "../modern/rejection.js";
-import { LEFT_STATIC_EPOCH } from "./member.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ConsumerHeartbeatRequest } from "../group-request.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { LEFT_STATIC_EPOCH } from "./member.ts";
 
 /**
  * Validates a heartbeat without looking at the group's state. Returns an error, or null if the

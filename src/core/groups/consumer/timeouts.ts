@@ -1,6 +1,6 @@
-import type { CoordinatorResult } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import type { ConsumerMember } from "./member.js";
+import type { CoordinatorResult } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import type { ConsumerMember } from "./member.ts";
 
 /** Removes a member that has exceeded a timeout. */
 export type ExpireMember = (groupId: string, memberId: string, reason: string) => CoordinatorResult;

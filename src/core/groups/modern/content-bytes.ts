@@ -1,5 +1,5 @@
-import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.js";
-import { cached } from "./topic-lists.js";
+import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.ts";
+import { cached } from "./topic-lists.ts";
 
 /** Memory of a map or set that is not empty, of each of its entries, and of any other object or field, in bytes. */
 const COLLECTION_BYTES = 200;

@@ -1,7 +1,7 @@
-import type { CommittedOffset } from "../offsets/table.js";
-import { modernMemberBytes } from "./content-bytes.js";
-import { NO_METADATA } from "./metadata-hash.js";
-import type { Partitions } from "./partitions.js";
+import type { CommittedOffset } from "../offsets/table.ts";
+import { modernMemberBytes } from "./content-bytes.ts";
+import { NO_METADATA } from "./metadata-hash.ts";
+import type { Partitions } from "./partitions.ts";
 
 /** Epoch of a new group and of its empty target assignment. */
 export const FIRST_EPOCH = 1;

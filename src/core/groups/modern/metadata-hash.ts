@@ -1,6 +1,6 @@
-import type { MetadataDelta } from "../../metadata/delta.js";
-import type { TopicsImage } from "../../metadata/image.js";
-import { cached } from "./topic-lists.js";
+import type { MetadataDelta } from "../../metadata/delta.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { cached } from "./topic-lists.ts";
 
 /** Metadata hash of a group whose members subscribe to no topics. */
 export const NO_METADATA = "0000000000000000";

@@ -1,4 +1,4 @@
-import type { Uuid } from "../../base/uuid.js";
+import type { Uuid } from "../../base/uuid.ts";
 
 /**
  * A set of partition numbers in one topic. A map with partition numbers as its keys is also

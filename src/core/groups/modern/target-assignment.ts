@@ -1,8 +1,8 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { TopicsImage } from "../../metadata/image.js";
-import type { Assignor, AssignorMember } from "../assignors/assignor.js";
-import type { Partitions } from "./partitions.js";
-import { listKey } from "./topic-lists.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import type { Assignor, AssignorMember } from "../assignors/assignor.ts";
+import type { Partitions } from "./partitions.ts";
+import { listKey } from "./topic-lists.ts";
 
 /** Computes a new target assignment. Returns the partitions of each member, by member id. */
 export function computeTargets<Member extends Pick<AssignorMember, "memberId" | "instanceId">>(

@@ -1,11 +1,11 @@
-import { isRoundedInt64 } from "../../base/bytes.js";
-import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.js";
-import { type CoordinatorRecord, type CoordinatorResult, resultOf } from "../../coordinator/coordinator-result.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { offsetRecord, offsetTombstone } from "../group-records.js";
-import type { CommitRequest, CommitTopicResult } from "../group-request.js";
-import type { GroupSettings } from "../group-settings.js";
-import type { GroupOffsets } from "./group-offsets.js";
+import { isRoundedInt64 } from "../../base/bytes.ts";
+import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.ts";
+import { type CoordinatorRecord, type CoordinatorResult, resultOf } from "../../coordinator/coordinator-result.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { offsetRecord, offsetTombstone } from "../group-records.ts";
+import type { CommitRequest, CommitTopicResult } from "../group-request.ts";
+import type { GroupSettings } from "../group-settings.ts";
+import type { GroupOffsets } from "./group-offsets.ts";
 
 /**
  * Returns the records for the accepted offsets. Adds the result for each partition to `results`.

@@ -1,8 +1,8 @@
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import type { Group } from "../group.js";
-import { offsetTombstone } from "../group-records.js";
-import type { GroupOffsets } from "./group-offsets.js";
-import type { CommittedOffset } from "./table.js";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import type { Group } from "../group.ts";
+import { offsetTombstone } from "../group-records.ts";
+import type { GroupOffsets } from "./group-offsets.ts";
+import type { CommittedOffset } from "./table.ts";
 
 function isExpired(group: Group, committed: CommittedOffset, nowMs: number, retentionMs: number): boolean {
   const startMs = group.retentionStartMs(committed);

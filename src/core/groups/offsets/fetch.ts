@@ -1,9 +1,9 @@
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { FetchedOffset, FetchedTopic, FetchRequest } from "../group-request.js";
-import type { GroupOffsets } from "./group-offsets.js";
-import type { CommittedOffset } from "./table.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { FetchedOffset, FetchedTopic, FetchRequest } from "../group-request.ts";
+import type { GroupOffsets } from "./group-offsets.ts";
+import type { CommittedOffset } from "./table.ts";
 
 /**
  * Returns the group's offsets for the requested partitions, or for all partitions. With

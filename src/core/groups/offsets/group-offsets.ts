@@ -1,7 +1,7 @@
-import type { Tally } from "../../config/memory/state-kinds.js";
-import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/group-records/01-offset-commit.js";
-import { PackedTable } from "./packed-offsets.js";
-import { type CommittedOffset, OffsetTable } from "./table.js";
+import type { Tally } from "../../config/memory/state-kinds.ts";
+import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/group-records/01-offset-commit.ts";
+import { PackedTable } from "./packed-offsets.ts";
+import { type CommittedOffset, OffsetTable } from "./table.ts";
 
 /**
  * The offsets of all groups in a shard, whether committed or in open transactions (Kafka:

@@ -1,20 +1,20 @@
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import type { Tally } from "../../config/memory/state-kinds.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import type { Tally } from "../../config/memory/state-kinds.ts";
 import {
   type CoordinatorRecord,
   type CoordinatorResult,
   record,
   resultOf,
   tombstone,
-} from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import type { MetadataDelta } from "../../metadata/delta.js";
-import { readNote, restoresIn } from "../../metadata/undo-notes.js";
-import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.js";
-import { KeptOffset } from "../../protocol/group-records/kept-offset.js";
-import { offsetRecord, offsetTombstone } from "../group-records.js";
-import type { GroupOffsets } from "./group-offsets.js";
-import { PackedTable } from "./packed-offsets.js";
+} from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import type { MetadataDelta } from "../../metadata/delta.ts";
+import { readNote, restoresIn } from "../../metadata/undo-notes.ts";
+import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.ts";
+import { KeptOffset } from "../../protocol/group-records/kept-offset.ts";
+import { offsetRecord, offsetTombstone } from "../group-records.ts";
+import type { GroupOffsets } from "./group-offsets.ts";
+import { PackedTable } from "./packed-offsets.ts";
 
 /** Each shard writes its first slice in the turn of the deletion, so a slice is small. */
 const RECORDS_PER_SLICE = 200;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MetadataDelta } from "../../metadata/delta.js";
-import { emptyImage, type MetadataImage } from "../../metadata/image.js";
-import { errorName } from "../../protocol/errors.js";
-import { GroupLab, TOPIC_ID } from "../testing/group-lab.js";
+import { MetadataDelta } from "../../metadata/delta.ts";
+import { emptyImage, type MetadataImage } from "../../metadata/image.ts";
+import { errorName } from "../../protocol/errors.ts";
+import { GroupLab, TOPIC_ID } from "../testing/group-lab.ts";
 
 const MINUTE = 60_000;
 

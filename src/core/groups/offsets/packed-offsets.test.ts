@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PackedOffsets } from "./packed-offsets.js";
-import type { CommittedOffset } from "./table.js";
+import { PackedOffsets } from "./packed-offsets.ts";
+import type { CommittedOffset } from "./table.ts";
 
 test("packed offsets behave like a sorted map, and give back all their memory", () => {
   const packed = new PackedOffsets();

@@ -1,5 +1,5 @@
-import { ENTRY_BYTES, type Tally, textSize } from "../../config/memory/state-kinds.js";
-import { type ByPartition, type CommittedOffset, OffsetTable } from "./table.js";
+import { ENTRY_BYTES, type Tally, textSize } from "../../config/memory/state-kinds.ts";
+import { type ByPartition, type CommittedOffset, OffsetTable } from "./table.ts";
 
 const NUMBERS = 6;
 const TEXTS = 2;

@@ -1,6 +1,6 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { notesIn, restoresIn } from "../../metadata/undo-notes.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { notesIn, restoresIn } from "../../metadata/undo-notes.ts";
 
 /**
  * Returns the names of the topics that `holdfast undo` is restoring in the place of another one, by id. The positions

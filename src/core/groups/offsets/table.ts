@@ -1,4 +1,4 @@
-import type { Uuid } from "../../base/uuid.js";
+import type { Uuid } from "../../base/uuid.ts";
 
 /** A committed offset of a group (Kafka: OffsetAndMetadata). */
 export interface CommittedOffset {

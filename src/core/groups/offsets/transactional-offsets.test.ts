@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import { GroupLab, TOPIC_ID } from "../testing/group-lab.js";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import { GroupLab, TOPIC_ID } from "../testing/group-lab.ts";
 
 class TransactionalLab extends GroupLab {
   /** Commits an offset for a group in the producer's transaction. */

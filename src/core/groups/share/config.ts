@@ -1,6 +1,6 @@
-import { SHARE_VERSION } from "../../metadata/feature-levels.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { GroupConfigs } from "../group-configs.js";
+import { SHARE_VERSION } from "../../metadata/feature-levels.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { GroupConfigs } from "../group-configs.ts";
 
 /** The effective configs of a share group. Times are in ms. */
 export interface ShareGroupConfig {

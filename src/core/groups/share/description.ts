@@ -1,10 +1,10 @@
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ShareGroupDescribeResponse } from "../../protocol/messages/77-share-group-describe.js";
-import type { Input } from "../../protocol/schema.js";
-import type { Group } from "../group.js";
-import { listPartitions } from "../modern/partitions.js";
-import { ShareGroup } from "./group.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ShareGroupDescribeResponse } from "../../protocol/messages/77-share-group-describe.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { Group } from "../group.ts";
+import { listPartitions } from "../modern/partitions.ts";
+import { ShareGroup } from "./group.ts";
 
 export type DescribedShareGroup = NonNullable<Input<typeof ShareGroupDescribeResponse>["groups"]>[number];
 

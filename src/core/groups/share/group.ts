@@ -1,13 +1,13 @@
-import type { Uuid } from "../../base/uuid.js";
-import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.js";
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Group } from "../group.js";
-import { ModernGroup } from "../modern/group.js";
-import { NO_PARTITIONS, type Partitions } from "../modern/partitions.js";
-import type { ShareMember } from "./member.js";
-import { groupTombstones } from "./records.js";
-import { NO_STATE, type StateTopic, type StateTopics } from "./state-topics.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { ENTRY_BYTES, textSize } from "../../config/memory/state-kinds.ts";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Group } from "../group.ts";
+import { ModernGroup } from "../modern/group.ts";
+import { NO_PARTITIONS, type Partitions } from "../modern/partitions.ts";
+import type { ShareMember } from "./member.ts";
+import { groupTombstones } from "./records.ts";
+import { NO_STATE, type StateTopic, type StateTopics } from "./state-topics.ts";
 
 /**
  * A share group (Kafka: ShareGroup). Several members can have the same partition, so none has to

@@ -1,16 +1,16 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ShareGroupHeartbeatRequest } from "../../protocol/messages/76-share-group-heartbeat.js";
-import { assignSimple } from "../assignors/simple.js";
-import type { GroupClient } from "../group-request.js";
-import { metadataHash } from "../modern/metadata-hash.js";
-import { haveSamePartitions, type Partitions } from "../modern/partitions.js";
-import { Rejection } from "../modern/rejection.js";
-import type { ShareGroupConfig } from "./config.js";
-import type { ShareGroup } from "./group.js";
-import { newMember, type ShareMember } from "./member.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ShareGroupHeartbeatRequest } from "../../protocol/messages/76-share-group-heartbeat.ts";
+import { assignSimple } from "../assignors/simple.ts";
+import type { GroupClient } from "../group-request.ts";
+import { metadataHash } from "../modern/metadata-hash.ts";
+import { haveSamePartitions, type Partitions } from "../modern/partitions.ts";
+import { Rejection } from "../modern/rejection.ts";
+import type { ShareGroupConfig } from "./config.ts";
+import type { ShareGroup } from "./group.ts";
+import { newMember, type ShareMember } from "./member.ts";
 import {
   currentAssignmentRecord,
   groupEpochRecord,
@@ -19,8 +19,8 @@ import {
   stateTopicsRecord,
   targetEpochRecord,
   targetRecord,
-} from "./records.js";
-import { otherPartitions, type StateTopic, withInitializing } from "./state-topics.js";
+} from "./records.ts";
+import { otherPartitions, type StateTopic, withInitializing } from "./state-topics.ts";
 
 export const LEAVE_EPOCH = -1;
 

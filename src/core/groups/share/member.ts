@@ -1,4 +1,4 @@
-import { NO_PARTITIONS, type Partitions } from "../modern/partitions.js";
+import { NO_PARTITIONS, type Partitions } from "../modern/partitions.ts";
 
 /** A member of a share group (Kafka: ShareGroupMember). */
 export interface ShareMember {

@@ -1,8 +1,8 @@
-import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import { listPartitions, type Partitions } from "../modern/partitions.js";
-import type { ShareMember } from "./member.js";
-import type { StateTopics, TopicsById } from "./state-topics.js";
+import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import { listPartitions, type Partitions } from "../modern/partitions.ts";
+import type { ShareMember } from "./member.ts";
+import type { StateTopics, TopicsById } from "./state-topics.ts";
 
 const VERSION = 0;
 /** The only member state in a share group. */

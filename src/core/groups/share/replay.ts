@@ -1,10 +1,10 @@
-import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import type { GroupManager } from "../group-manager.js";
-import { toPartitions } from "../modern/partitions.js";
-import type { ShareGroup } from "./group.js";
-import { NO_ASSIGNMENT, newMember, type ShareMember } from "./member.js";
-import { NO_STATE, type StateTopic } from "./state-topics.js";
+import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import type { GroupManager } from "../group-manager.ts";
+import { toPartitions } from "../modern/partitions.ts";
+import type { ShareGroup } from "./group.ts";
+import { NO_ASSIGNMENT, newMember, type ShareMember } from "./member.ts";
+import { NO_STATE, type StateTopic } from "./state-topics.ts";
 
 const {
   ShareGroupMemberMetadata: MEMBER,

@@ -1,24 +1,24 @@
-import { type CoordinatorResult, EMPTY_RESULT, resultOf } from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import type { MetadataDelta } from "../../metadata/delta.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import { type CoordinatorResult, EMPTY_RESULT, resultOf } from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import type { MetadataDelta } from "../../metadata/delta.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import type {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
-} from "../../protocol/messages/76-share-group-heartbeat.js";
-import type { Input } from "../../protocol/schema.js";
-import type { GroupHost, GroupManager } from "../group-manager.js";
-import type { GroupClient } from "../group-request.js";
-import { modernMemberBytes } from "../modern/content-bytes.js";
-import { topicChanges } from "../modern/metadata-hash.js";
-import { listPartitions } from "../modern/partitions.js";
-import { Rejection } from "../modern/rejection.js";
-import { shareGroupConfig } from "./config.js";
-import { ShareGroup } from "./group.js";
-import { LEAVE_EPOCH, planHeartbeat, removalRecords, senderRejection } from "./heartbeat.js";
-import { stateTopicsRecord } from "./records.js";
-import { replayShareRecord, SHARE_RECORDS, type ShareGroupStore } from "./replay.js";
-import { listedTopicIds, type StateTopic, type StateTopics, withoutTopics } from "./state-topics.js";
+} from "../../protocol/messages/76-share-group-heartbeat.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { GroupHost, GroupManager } from "../group-manager.ts";
+import type { GroupClient } from "../group-request.ts";
+import { modernMemberBytes } from "../modern/content-bytes.ts";
+import { topicChanges } from "../modern/metadata-hash.ts";
+import { listPartitions } from "../modern/partitions.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { shareGroupConfig } from "./config.ts";
+import { ShareGroup } from "./group.ts";
+import { LEAVE_EPOCH, planHeartbeat, removalRecords, senderRejection } from "./heartbeat.ts";
+import { stateTopicsRecord } from "./records.ts";
+import { replayShareRecord, SHARE_RECORDS, type ShareGroupStore } from "./replay.ts";
+import { listedTopicIds, type StateTopic, type StateTopics, withoutTopics } from "./state-topics.ts";
 
 export type ShareHeartbeatResponse = Input<typeof ShareGroupHeartbeatResponse>;
 

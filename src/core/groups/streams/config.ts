@@ -1,5 +1,5 @@
-import type { MetadataImage } from "../../metadata/image.js";
-import type { GroupConfigs } from "../group-configs.js";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { GroupConfigs } from "../group-configs.ts";
 
 /** The effective configs of a streams group. Times are in ms. */
 export interface StreamsGroupConfig {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { Rejection } from "../modern/rejection.js";
-import { configureTopology } from "./configured-topology.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { configureTopology } from "./configured-topology.ts";
 
 const IMAGE = { byName: new Map([["wide", { partitions: new Array(1000) }]]) } as unknown as TopicsImage;
 

@@ -1,9 +1,9 @@
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { Rejection } from "../modern/rejection.js";
-import { cached } from "../modern/topic-lists.js";
-import { type Status, StatusCode, summarizeTopics } from "./status.js";
-import { type InternalTopic, inputsOf, type Subtopology, type Topology } from "./topology.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { cached } from "../modern/topic-lists.ts";
+import { type Status, StatusCode, summarizeTopics } from "./status.ts";
+import { type InternalTopic, inputsOf, type Subtopology, type Topology } from "./topology.ts";
 
 /** A topology applied to the cluster's topics (Kafka: ConfiguredTopology). */
 export interface ConfiguredTopology {

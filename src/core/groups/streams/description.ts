@@ -1,13 +1,13 @@
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { StreamsGroupDescribeResponse } from "../../protocol/messages/89-streams-group-describe.js";
-import type { Input } from "../../protocol/schema.js";
-import type { Group } from "../group.js";
-import { Rejection } from "../modern/rejection.js";
-import { configureTopology } from "./configured-topology.js";
-import { StreamsGroup } from "./group.js";
-import { listTasks } from "./tasks.js";
-import type { InternalTopic } from "./topology.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { StreamsGroupDescribeResponse } from "../../protocol/messages/89-streams-group-describe.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { Group } from "../group.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { configureTopology } from "./configured-topology.ts";
+import { StreamsGroup } from "./group.ts";
+import { listTasks } from "./tasks.ts";
+import type { InternalTopic } from "./topology.ts";
 
 export type DescribedStreamsGroup = NonNullable<Input<typeof StreamsGroupDescribeResponse>["groups"]>[number];
 

@@ -1,7 +1,7 @@
-import type { TopicsImage } from "../../metadata/image.js";
-import type { StreamsMember } from "./member.js";
-import { listTaskSet, type TaskSet } from "./tasks.js";
-import { inputsOf, subtopologiesOf, type Topology } from "./topology.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import type { StreamsMember } from "./member.ts";
+import { listTaskSet, type TaskSet } from "./tasks.ts";
+import { inputsOf, subtopologiesOf, type Topology } from "./topology.ts";
 
 /** Lists the input partitions of each member that has an endpoint, for interactive queries. */
 export function partitionsByEndpoint(members: Iterable<StreamsMember>, topology: Topology, { byName }: TopicsImage) {

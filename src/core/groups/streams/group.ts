@@ -1,12 +1,12 @@
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Group } from "../group.js";
-import type { CommitRequest, FetchRequest } from "../group-request.js";
-import { ModernGroup } from "../modern/group.js";
-import { MemberState, type StreamsMember } from "./member.js";
-import { groupTombstones } from "./records.js";
-import { NO_TASKS, type ReportedOffsets, ROLES, type TaskId, type Tasks, taskId } from "./tasks.js";
-import { NO_TOPOLOGY, readersOf, type Topology, topologyBytes } from "./topology.js";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Group } from "../group.ts";
+import type { CommitRequest, FetchRequest } from "../group-request.ts";
+import { ModernGroup } from "../modern/group.ts";
+import { MemberState, type StreamsMember } from "./member.ts";
+import { groupTombstones } from "./records.ts";
+import { NO_TASKS, type ReportedOffsets, ROLES, type TaskId, type Tasks, taskId } from "./tasks.ts";
+import { NO_TOPOLOGY, readersOf, type Topology, topologyBytes } from "./topology.ts";
 
 /** First version of OffsetCommit whose clients know the error codes for member epochs. */
 const MEMBER_EPOCH_VERSION = 9;

@@ -1,15 +1,15 @@
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import type { TopicsImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { StreamsGroupHeartbeatRequest } from "../../protocol/messages/88-streams-group-heartbeat.js";
-import type { GroupClient } from "../group-request.js";
-import { metadataHash } from "../modern/metadata-hash.js";
-import { Rejection } from "../modern/rejection.js";
-import type { StreamsGroupConfig } from "./config.js";
-import { type ConfiguredTopology, configureTopology } from "./configured-topology.js";
-import type { StreamsGroup } from "./group.js";
-import { newMember, type StreamsMember } from "./member.js";
-import { reconcile } from "./reconciliation.js";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { StreamsGroupHeartbeatRequest } from "../../protocol/messages/88-streams-group-heartbeat.ts";
+import type { GroupClient } from "../group-request.ts";
+import { metadataHash } from "../modern/metadata-hash.ts";
+import { Rejection } from "../modern/rejection.ts";
+import type { StreamsGroupConfig } from "./config.ts";
+import { type ConfiguredTopology, configureTopology } from "./configured-topology.ts";
+import type { StreamsGroup } from "./group.ts";
+import { newMember, type StreamsMember } from "./member.ts";
+import { reconcile } from "./reconciliation.ts";
 import {
   type AssignmentInputs,
   currentAssignmentRecord,
@@ -19,12 +19,12 @@ import {
   targetEpochRecord,
   targetRecord,
   topologyRecord,
-} from "./records.js";
-import { instanceRejection, LEFT_STATIC_EPOCH, needsNewAssignment } from "./static-members.js";
-import { type Status, StatusCode } from "./status.js";
-import { type AssignorMember, assignTasks } from "./sticky-assignor.js";
-import { haveSameTasks, isSubset, NO_TASKS, type TaskId, type Tasks, toTaskSet } from "./tasks.js";
-import { type InternalTopic, isSameTopology, NO_TOPOLOGY, type Topology, topicsOf } from "./topology.js";
+} from "./records.ts";
+import { instanceRejection, LEFT_STATIC_EPOCH, needsNewAssignment } from "./static-members.ts";
+import { type Status, StatusCode } from "./status.ts";
+import { type AssignorMember, assignTasks } from "./sticky-assignor.ts";
+import { haveSameTasks, isSubset, NO_TASKS, type TaskId, type Tasks, toTaskSet } from "./tasks.ts";
+import { type InternalTopic, isSameTopology, NO_TOPOLOGY, type Topology, topicsOf } from "./topology.ts";
 
 /** What a heartbeat depends on, apart from the group and the request. */
 export interface Circumstances {

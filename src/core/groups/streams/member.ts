@@ -1,5 +1,5 @@
-import type { StreamsGroupMemberMetadataValue } from "../../protocol/group-records/19-streams-group-member-metadata.js";
-import { type HeldTasks, NO_TASKS } from "./tasks.js";
+import type { StreamsGroupMemberMetadataValue } from "../../protocol/group-records/19-streams-group-member-metadata.ts";
+import { type HeldTasks, NO_TASKS } from "./tasks.ts";
 
 /** States of a member, numbered as in its records. */
 export const MemberState = {

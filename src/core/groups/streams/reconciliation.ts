@@ -1,5 +1,5 @@
-import { type CurrentAssignment, MemberState } from "./member.js";
-import { type HeldTasks, haveCommonTask, haveSameTasks, NO_TASKS, ROLES, type TaskId, type Tasks } from "./tasks.js";
+import { type CurrentAssignment, MemberState } from "./member.ts";
+import { type HeldTasks, haveCommonTask, haveSameTasks, NO_TASKS, ROLES, type TaskId, type Tasks } from "./tasks.ts";
 
 export interface ReconciliationTarget {
   readonly assignmentEpoch: number;

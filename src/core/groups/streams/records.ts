@@ -1,8 +1,8 @@
-import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import type { StreamsMember } from "./member.js";
-import { type HeldTasks, listTaskSet, listTasks, type Tasks, taskId } from "./tasks.js";
-import type { Topology } from "./topology.js";
+import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import type { StreamsMember } from "./member.ts";
+import { type HeldTasks, listTaskSet, listTasks, type Tasks, taskId } from "./tasks.ts";
+import type { Topology } from "./topology.ts";
 
 const VERSION = 0;
 export const STANDBY_REPLICAS_KEY = "num.standby.replicas";

@@ -1,11 +1,11 @@
-import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import type { GroupManager } from "../group-manager.js";
-import type { StreamsGroup } from "./group.js";
-import { type CurrentAssignment, NO_ASSIGNMENT, newMember, type StreamsMember } from "./member.js";
-import { STANDBY_REPLICAS_KEY, TAGS_KEY } from "./records.js";
-import { type HeldTasks, type ListedTasks, taskId, toTaskSet } from "./tasks.js";
-import { NO_TOPOLOGY } from "./topology.js";
+import { decodeRecordKey, decodeRecordValue } from "../../protocol/coordinator-record.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import type { GroupManager } from "../group-manager.ts";
+import type { StreamsGroup } from "./group.ts";
+import { type CurrentAssignment, NO_ASSIGNMENT, newMember, type StreamsMember } from "./member.ts";
+import { STANDBY_REPLICAS_KEY, TAGS_KEY } from "./records.ts";
+import { type HeldTasks, type ListedTasks, taskId, toTaskSet } from "./tasks.ts";
+import { NO_TOPOLOGY } from "./topology.ts";
 
 const {
   StreamsGroupMetadata: GROUP,

@@ -1,12 +1,12 @@
-import { repeatedValues } from "../../base/repeats.js";
-import { isInternalTopic } from "../../metadata/coordinator-types.js";
-import { topicNameError } from "../../metadata/topic-names.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { StreamsGroupHeartbeatRequest } from "../../protocol/messages/88-streams-group-heartbeat.js";
-import { Rejection } from "../modern/rejection.js";
-import { LEFT_STATIC_EPOCH } from "./static-members.js";
-import { taskId } from "./tasks.js";
-import type { Topology } from "./topology.js";
+import { repeatedValues } from "../../base/repeats.ts";
+import { isInternalTopic } from "../../metadata/coordinator-types.ts";
+import { topicNameError } from "../../metadata/topic-names.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { StreamsGroupHeartbeatRequest } from "../../protocol/messages/88-streams-group-heartbeat.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { LEFT_STATIC_EPOCH } from "./static-members.ts";
+import { taskId } from "./tasks.ts";
+import type { Topology } from "./topology.ts";
 
 // Checks of a heartbeat that do not depend on the group. Their order is Apache Kafka's.
 

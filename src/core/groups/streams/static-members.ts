@@ -1,9 +1,9 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { StreamsGroupHeartbeatRequest } from "../../protocol/messages/88-streams-group-heartbeat.js";
-import { Rejection } from "../modern/rejection.js";
-import type { StreamsGroup } from "./group.js";
-import { MemberState, type StreamsMember } from "./member.js";
-import { NO_TASKS } from "./tasks.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { StreamsGroupHeartbeatRequest } from "../../protocol/messages/88-streams-group-heartbeat.ts";
+import { Rejection } from "../modern/rejection.ts";
+import type { StreamsGroup } from "./group.ts";
+import { MemberState, type StreamsMember } from "./member.ts";
+import { NO_TASKS } from "./tasks.ts";
 
 // A static member has an instance id. It keeps its tasks while it restarts, until its session times out.
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import { assignTasks } from "./sticky-assignor.js";
-import { haveSameTasks, NO_TASKS, type Tasks } from "./tasks.js";
+import { SeededRandom } from "../../base/random.ts";
+import { assignTasks } from "./sticky-assignor.ts";
+import { haveSameTasks, NO_TASKS, type Tasks } from "./tasks.ts";
 
 const SUBTOPOLOGIES = [
   { subtopologyId: "0", taskCount: 7, isStateful: false },

@@ -1,4 +1,4 @@
-import { type TaskId, type TaskOffset, type Tasks, taskId } from "./tasks.js";
+import { type TaskId, type TaskOffset, type Tasks, taskId } from "./tasks.ts";
 
 export interface AssignorMember {
   readonly memberId: string;

@@ -3,23 +3,23 @@ import {
   type CoordinatorResult,
   EMPTY_RESULT,
   resultOf,
-} from "../../coordinator/coordinator-result.js";
-import type { ShardContext } from "../../coordinator/shard.js";
-import { ErrorCode } from "../../protocol/errors.js";
+} from "../../coordinator/coordinator-result.ts";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import type {
   StreamsGroupHeartbeatRequest,
   StreamsGroupHeartbeatResponse,
-} from "../../protocol/messages/88-streams-group-heartbeat.js";
-import type { Input } from "../../protocol/schema.js";
-import { ClassicGroup } from "../classic/group.js";
-import { ConsumerTimeouts } from "../consumer/timeouts.js";
-import type { GroupHost, GroupManager } from "../group-manager.js";
-import type { GroupClient } from "../group-request.js";
-import { modernMemberBytes } from "../modern/content-bytes.js";
-import { Rejection } from "../modern/rejection.js";
-import { streamsGroupConfig } from "./config.js";
-import { partitionsByEndpoint } from "./endpoints.js";
-import { StreamsGroup } from "./group.js";
+} from "../../protocol/messages/88-streams-group-heartbeat.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { ClassicGroup } from "../classic/group.ts";
+import { ConsumerTimeouts } from "../consumer/timeouts.ts";
+import type { GroupHost, GroupManager } from "../group-manager.ts";
+import type { GroupClient } from "../group-request.ts";
+import { modernMemberBytes } from "../modern/content-bytes.ts";
+import { Rejection } from "../modern/rejection.ts";
+import { streamsGroupConfig } from "./config.ts";
+import { partitionsByEndpoint } from "./endpoints.ts";
+import { StreamsGroup } from "./group.ts";
 import {
   type Circumstances,
   delayedAssignmentRecords,
@@ -27,15 +27,15 @@ import {
   planHeartbeat,
   removalRecords,
   unknownMember,
-} from "./heartbeat.js";
-import { MemberState, type StreamsMember } from "./member.js";
-import { currentAssignmentRecord, groupEpochRecord } from "./records.js";
-import { replayStreamsRecord, STREAMS_RECORDS, type StreamsGroupStore } from "./replay.js";
-import { afterLeaving, instanceRejection, LEFT_STATIC_EPOCH } from "./static-members.js";
-import { type Status, StatusCode } from "./status.js";
-import { listTasks } from "./tasks.js";
-import type { InternalTopic } from "./topology.js";
-import { NO_TOPOLOGY, topologyBytes } from "./topology.js";
+} from "./heartbeat.ts";
+import { MemberState, type StreamsMember } from "./member.ts";
+import { currentAssignmentRecord, groupEpochRecord } from "./records.ts";
+import { replayStreamsRecord, STREAMS_RECORDS, type StreamsGroupStore } from "./replay.ts";
+import { afterLeaving, instanceRejection, LEFT_STATIC_EPOCH } from "./static-members.ts";
+import { type Status, StatusCode } from "./status.ts";
+import { listTasks } from "./tasks.ts";
+import type { InternalTopic } from "./topology.ts";
+import { NO_TOPOLOGY, topologyBytes } from "./topology.ts";
 
 /** First version of the heartbeat whose clients know the status for missing client tags. */
 const TAG_STATUS_VERSION = 1;

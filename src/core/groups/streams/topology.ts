@@ -1,7 +1,7 @@
-import { ENTRY_BYTES } from "../../config/memory/state-kinds.js";
-import type { StreamsGroupTopologyValue } from "../../protocol/group-records/23-streams-group-topology.js";
-import { contentBytes } from "../modern/content-bytes.js";
-import { cached } from "../modern/topic-lists.js";
+import { ENTRY_BYTES } from "../../config/memory/state-kinds.ts";
+import type { StreamsGroupTopologyValue } from "../../protocol/group-records/23-streams-group-topology.ts";
+import { contentBytes } from "../modern/content-bytes.ts";
+import { cached } from "../modern/topic-lists.ts";
 
 /** The topics that a Streams application reads and keeps its state in, by subtopology. */
 export type Topology = StreamsGroupTopologyValue;

@@ -1,15 +1,15 @@
-import { type BrokerEvent, EventFeed } from "../../base/events.js";
-import { brokerConfigOf } from "../../config/testing/broker-config.js";
-import { TestCoordinatorLogs } from "../../coordinator/testing/coordinator-logs.js";
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { emptyImage } from "../../metadata/image.js";
-import { encode } from "../../protocol/codec.js";
-import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/subscription.js";
-import { errorName } from "../../protocol/errors.js";
-import { asciiBytes } from "../../storage/files/checkpoint-file.js";
-import { GroupCoordinator } from "../group-coordinator.js";
-import type { JoinResponse, LeaveResponse, SyncResponse } from "../group-request.js";
-import { GROUP_TYPES } from "../group-types.js";
+import { type BrokerEvent, EventFeed } from "../../base/events.ts";
+import { brokerConfigOf } from "../../config/testing/broker-config.ts";
+import { TestCoordinatorLogs } from "../../coordinator/testing/coordinator-logs.ts";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { emptyImage } from "../../metadata/image.ts";
+import { encode } from "../../protocol/codec.ts";
+import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/subscription.ts";
+import { errorName } from "../../protocol/errors.ts";
+import { asciiBytes } from "../../storage/files/checkpoint-file.ts";
+import { GroupCoordinator } from "../group-coordinator.ts";
+import type { JoinResponse, LeaveResponse, SyncResponse } from "../group-request.ts";
+import { GROUP_TYPES } from "../group-types.ts";
 
 export const TOPIC_ID = "6Vh0P7GgQ0y1bGd0Lk9pzA";
 

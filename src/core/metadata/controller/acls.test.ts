@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import { type Acl, AclOperation, AclPattern, AclPermission, AclResource } from "../acls.js";
-import { TestCluster } from "../controller.test.support.js";
-import { MetadataLoader } from "../loader.js";
-import { snapshotRecords } from "../snapshot.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { type Acl, AclOperation, AclPattern, AclPermission, AclResource } from "../acls.ts";
+import { TestCluster } from "../controller.test.support.ts";
+import { MetadataLoader } from "../loader.ts";
+import { snapshotRecords } from "../snapshot.ts";
 
 const [CREATE_ACLS, DELETE_ACLS] = [30, 31];
 

@@ -1,10 +1,10 @@
-import { parseAddressRange } from "../../base/network-address.js";
-import type { Uuid } from "../../base/uuid.js";
-import { randomUuid } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { CreateAclsRequest, CreateAclsResponse } from "../../protocol/messages/30-create-acls.js";
-import type { DeleteAclsRequest, DeleteAclsResponse } from "../../protocol/messages/31-delete-acls.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
+import { parseAddressRange } from "../../base/network-address.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import { randomUuid } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { CreateAclsRequest, CreateAclsResponse } from "../../protocol/messages/30-create-acls.ts";
+import type { DeleteAclsRequest, DeleteAclsResponse } from "../../protocol/messages/31-delete-acls.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 import {
   type Acl,
   type AclFilter,
@@ -17,12 +17,12 @@ import {
   filterError,
   isKnownId,
   matchesAcl,
-} from "../acls.js";
-import { supportsHostRanges } from "../feature-levels.js";
-import type { AccessControlEntryRecord } from "../records.js";
-import type { HandlerScope } from "./handler.js";
-import type { Input } from "./input.js";
-import type { ControllerDecision } from "./options.js";
+} from "../acls.ts";
+import { supportsHostRanges } from "../feature-levels.ts";
+import type { AccessControlEntryRecord } from "../records.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { Input } from "./input.ts";
+import type { ControllerDecision } from "./options.ts";
 
 /** Maximum number of ACLs that one DeleteAcls request can remove, as in Apache Kafka. */
 const MAX_DELETED_ACLS = 10_000;

@@ -1,8 +1,8 @@
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { ELR_VERSION, METADATA_VERSION, supportsTransactions } from "../feature-levels.js";
-import { ConfigResource } from "../image.js";
-import type { ControllerOptions } from "./options.js";
-import type { ControllerState } from "./state.js";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { ELR_VERSION, METADATA_VERSION, supportsTransactions } from "../feature-levels.ts";
+import { ConfigResource } from "../image.ts";
+import type { ControllerOptions } from "./options.ts";
+import type { ControllerState } from "./state.ts";
 
 /**
  * Returns the first records that a newly active controller writes (Kafka:

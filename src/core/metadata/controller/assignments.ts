@@ -1,20 +1,20 @@
-import type { Uuid } from "../../base/uuid.js";
-import { DIRECTORY_MIGRATING } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { DIRECTORY_MIGRATING } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import type {
   CreatePartitionsRequest,
   CreatePartitionsResponse,
-} from "../../protocol/messages/37-create-partitions.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { partitionRecordVersion, supportsDirectories } from "../feature-levels.js";
-import { RECOVERED } from "../image.js";
-import { defaultDirectory, hasUncordonedDirectory } from "../registration.js";
-import { indexGrowthError } from "../remote-index-guards.js";
-import type { HandlerScope } from "./handler.js";
-import type { Input } from "./input.js";
-import { type MutationQuota, UNLIMITED } from "./mutation-quota.js";
-import { type ApiError, type ControllerDecision, isError, NO_ERROR } from "./options.js";
-import { type NewPartitions, placeRepeatably, placeReplicas, type UsableBroker } from "./placement.js";
+} from "../../protocol/messages/37-create-partitions.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { partitionRecordVersion, supportsDirectories } from "../feature-levels.ts";
+import { RECOVERED } from "../image.ts";
+import { defaultDirectory, hasUncordonedDirectory } from "../registration.ts";
+import { indexGrowthError } from "../remote-index-guards.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { Input } from "./input.ts";
+import { type MutationQuota, UNLIMITED } from "./mutation-quota.ts";
+import { type ApiError, type ControllerDecision, isError, NO_ERROR } from "./options.ts";
+import { type NewPartitions, placeRepeatably, placeReplicas, type UsableBroker } from "./placement.ts";
 
 /** Replicas of a new partition. `isr` is never empty, and its first replica is the leader. */
 export interface Assignment {

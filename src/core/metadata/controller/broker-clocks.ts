@@ -1,6 +1,6 @@
-import { majorityView } from "../../base/majority.js";
-import type { Clock } from "../../ports/index.js";
-import type { ControllerState } from "./state.js";
+import { majorityView } from "../../base/majority.ts";
+import type { Clock } from "../../ports/index.ts";
+import type { ControllerState } from "./state.ts";
 
 /** How far a clock may be ahead of the others and still decide what is old, in ms. */
 export const CLOCK_TOLERANCE_MS = 300000;

@@ -1,8 +1,8 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import type { BrokerRegistration } from "../image.js";
-import type { BrokerRegistrationChangeRecord } from "../records.js";
-import type { HandlerScope } from "./handler.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import type { BrokerRegistration } from "../image.ts";
+import type { BrokerRegistrationChangeRecord } from "../records.ts";
+import type { HandlerScope } from "./handler.ts";
 
 /** Returns null if the broker is registered with `epoch`, and STALE_BROKER_EPOCH otherwise. */
 export function brokerEpochError(scope: HandlerScope, brokerId: number, epoch: number): ErrorCode | null {

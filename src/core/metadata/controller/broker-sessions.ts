@@ -1,7 +1,7 @@
-import type { Ports } from "../../ports/index.js";
-import type { BrokerRegistration } from "../image.js";
-import { BrokerClocks } from "./broker-clocks.js";
-import type { ControllerState } from "./state.js";
+import type { Ports } from "../../ports/index.ts";
+import type { BrokerRegistration } from "../image.ts";
+import { BrokerClocks } from "./broker-clocks.ts";
+import type { ControllerState } from "./state.ts";
 
 /**
  * Broker state that the active controller keeps only in memory: the time of each broker's last

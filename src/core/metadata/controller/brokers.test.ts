@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DIRECTORY_LOST } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { controllerRequest, registration, TestCluster, testUuid } from "../controller.test.support.js";
+import { DIRECTORY_LOST } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { controllerRequest, registration, TestCluster, testUuid } from "../controller.test.support.ts";
 
 function createThreeBrokers(options: ConstructorParameters<typeof TestCluster>[0] = {}): TestCluster {
   const cluster = new TestCluster(options);

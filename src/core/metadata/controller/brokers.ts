@@ -1,15 +1,15 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { BrokerHeartbeatRequest } from "../../protocol/messages/63-broker-heartbeat.js";
-import type { UnregisterBrokerRequest } from "../../protocol/messages/64-unregister-broker.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { supportsCordonedDirectories } from "../feature-levels.js";
-import type { BrokerRegistration } from "../image.js";
-import { FENCE, IN_CONTROLLED_SHUTDOWN, UNFENCE } from "../registration.js";
-import { registrationChange } from "./broker-registration.js";
-import { handleOfflineDirectories } from "./directories.js";
-import { electReportedLeaders, updateLeadersAndIsrs } from "./elections.js";
-import type { HandlerDecision, HandlerScope } from "./handler.js";
-import type { ControllerDecision } from "./options.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { BrokerHeartbeatRequest } from "../../protocol/messages/63-broker-heartbeat.ts";
+import type { UnregisterBrokerRequest } from "../../protocol/messages/64-unregister-broker.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { supportsCordonedDirectories } from "../feature-levels.ts";
+import type { BrokerRegistration } from "../image.ts";
+import { FENCE, IN_CONTROLLED_SHUTDOWN, UNFENCE } from "../registration.ts";
+import { registrationChange } from "./broker-registration.ts";
+import { handleOfflineDirectories } from "./directories.ts";
+import { electReportedLeaders, updateLeadersAndIsrs } from "./elections.ts";
+import type { HandlerDecision, HandlerScope } from "./handler.ts";
+import type { ControllerDecision } from "./options.ts";
 
 /**
  * A broker's next state after a heartbeat (Kafka: BrokerHeartbeatManager.calculateNextBrokerState).

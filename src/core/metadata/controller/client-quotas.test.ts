@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestCluster } from "../controller.test.support.js";
+import { TestCluster } from "../controller.test.support.ts";
 
 const ALTER_CLIENT_QUOTAS = 49;
 

@@ -1,14 +1,14 @@
-import { addressToBytes } from "../../base/network-address.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import { addressToBytes } from "../../base/network-address.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import type {
   AlterClientQuotasRequest,
   AlterClientQuotasResponse,
-} from "../../protocol/messages/49-alter-client-quotas.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { clientQuotaKey, type QuotaEntityType, type QuotaName } from "../client-quotas.js";
-import type { HandlerScope } from "./handler.js";
-import type { Input } from "./input.js";
-import type { ControllerDecision } from "./options.js";
+} from "../../protocol/messages/49-alter-client-quotas.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { clientQuotaKey, type QuotaEntityType, type QuotaName } from "../client-quotas.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { Input } from "./input.ts";
+import type { ControllerDecision } from "./options.ts";
 
 type Entry = AlterClientQuotasRequest["entries"][number];
 type Entity = Entry["entity"];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import { TestCluster } from "../controller.test.support.js";
-import { ConfigResource } from "../image.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { TestCluster } from "../controller.test.support.ts";
+import { ConfigResource } from "../image.ts";
 
 interface Reply {
   responses: { errorCode: number; errorMessage: string | null; resourceType: number; resourceName: string }[];

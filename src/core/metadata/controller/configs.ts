@@ -1,16 +1,16 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { AlterConfigsRequest, AlterConfigsResponse } from "../../protocol/messages/33-alter-configs.js";
-import type { IncrementalAlterConfigsRequest } from "../../protocol/messages/44-incremental-alter-configs.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { supportsCordonedDirectories } from "../feature-levels.js";
-import { ConfigResource, configKey, parseConfigKey } from "../image.js";
-import { indexConfigError } from "../remote-index-guards.js";
-import { topicNameError } from "../topic-names.js";
-import type { HandlerScope } from "./handler.js";
-import type { Input } from "./input.js";
-import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
-import { forgetHolders } from "./partition-change.js";
-import { ProtectedConfigs } from "./protected-configs.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { AlterConfigsRequest, AlterConfigsResponse } from "../../protocol/messages/33-alter-configs.ts";
+import type { IncrementalAlterConfigsRequest } from "../../protocol/messages/44-incremental-alter-configs.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { supportsCordonedDirectories } from "../feature-levels.ts";
+import { ConfigResource, configKey, parseConfigKey } from "../image.ts";
+import { indexConfigError } from "../remote-index-guards.ts";
+import { topicNameError } from "../topic-names.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { Input } from "./input.ts";
+import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.ts";
+import { forgetHolders } from "./partition-change.ts";
+import { ProtectedConfigs } from "./protected-configs.ts";
 
 /** Ids of Kafka's AlterConfigOp.OpType. */
 export const SET = 0;

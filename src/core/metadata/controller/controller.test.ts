@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import { controllerRequest, HANDLERS, TestCluster } from "../controller.test.support.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { controllerRequest, HANDLERS, TestCluster } from "../controller.test.support.ts";
 
 function createCluster(): TestCluster {
   const created = new TestCluster();

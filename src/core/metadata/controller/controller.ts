@@ -1,22 +1,22 @@
-import { assert } from "../../base/assert.js";
-import { awakeMs } from "../../base/awake-time.js";
-import { contain, fatal, fatalWorkOf } from "../../base/containment.js";
-import type { Ports, TimerTask } from "../../ports/index.js";
-import { errorResponse } from "../../protocol/error-response.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { MetadataImage } from "../image.js";
-import { notesFor } from "../undo-records.js";
-import { activationRecords, isFromBackup } from "./activation.js";
-import { BrokerSessions } from "./broker-sessions.js";
-import { fenceBrokers } from "./brokers.js";
-import { electUncleanLeaders, rebalanceLeaders } from "./elections.js";
-import type { ControllerRequest, HandlerDecision, HandlerScope } from "./handler.js";
-import { UNLIMITED } from "./mutation-quota.js";
-import type { ControllerLog, ControllerOptions } from "./options.js";
-import { skipProducerIds } from "./producer-ids.js";
-import { ControllerState } from "./state.js";
+import { assert } from "../../base/assert.ts";
+import { awakeMs } from "../../base/awake-time.ts";
+import { contain, fatal, fatalWorkOf } from "../../base/containment.ts";
+import type { Ports, TimerTask } from "../../ports/index.ts";
+import { errorResponse } from "../../protocol/error-response.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { MetadataImage } from "../image.ts";
+import { notesFor } from "../undo-records.ts";
+import { activationRecords, isFromBackup } from "./activation.ts";
+import { BrokerSessions } from "./broker-sessions.ts";
+import { fenceBrokers } from "./brokers.ts";
+import { electUncleanLeaders, rebalanceLeaders } from "./elections.ts";
+import type { ControllerRequest, HandlerDecision, HandlerScope } from "./handler.ts";
+import { UNLIMITED } from "./mutation-quota.ts";
+import type { ControllerLog, ControllerOptions } from "./options.ts";
+import { skipProducerIds } from "./producer-ids.ts";
+import { ControllerState } from "./state.ts";
 
 /**
  * Maximum number of records that one user request may generate. These records are written as one

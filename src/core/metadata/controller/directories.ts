@@ -1,20 +1,20 @@
-import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import type {
   AssignReplicasToDirsRequest,
   AssignReplicasToDirsResponse,
-} from "../../protocol/messages/73-assign-replicas-to-dirs.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { supportsDirectories } from "../feature-levels.js";
-import type { BrokerRegistration, PartitionImage } from "../image.js";
-import { hasOnlineDirectory } from "../registration.js";
-import { brokerEpochError, registrationChange } from "./broker-registration.js";
-import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate, updateLeadersAndIsrs } from "./elections.js";
-import type { HandlerScope } from "./handler.js";
-import type { Input } from "./input.js";
-import type { ControllerDecision } from "./options.js";
-import { changePartition } from "./partition-change.js";
-import type { TopicState } from "./state.js";
+} from "../../protocol/messages/73-assign-replicas-to-dirs.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { supportsDirectories } from "../feature-levels.ts";
+import type { BrokerRegistration, PartitionImage } from "../image.ts";
+import { hasOnlineDirectory } from "../registration.ts";
+import { brokerEpochError, registrationChange } from "./broker-registration.ts";
+import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate, updateLeadersAndIsrs } from "./elections.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { Input } from "./input.ts";
+import type { ControllerDecision } from "./options.ts";
+import { changePartition } from "./partition-change.ts";
+import type { TopicState } from "./state.ts";
 
 /**
  * Handles directories that a broker reports as failed. Their replicas lose leadership and leave the

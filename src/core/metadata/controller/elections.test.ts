@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import { TestCluster, testUuid } from "../controller.test.support.js";
-import { ConfigResource } from "../image.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { TestCluster, testUuid } from "../controller.test.support.ts";
+import { ConfigResource } from "../image.ts";
 
 function createCluster(options: ConstructorParameters<typeof TestCluster>[0] = {}): TestCluster {
   const created = new TestCluster(options);

@@ -1,18 +1,18 @@
-import { Apis } from "../../protocol/apis.js";
-import { errorResponse } from "../../protocol/error-response.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ElectLeadersRequest, ElectLeadersResponse } from "../../protocol/messages/43-elect-leaders.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { ConfigResource, NO_LEADER, type PartitionImage } from "../image.js";
-import { directoryOf, hasPreferredLeader } from "../partition.js";
-import { hasOnlineDirectory } from "../registration.js";
-import { awaitsAddedReplica, mostCompleteLeader, reportedLeader } from "./evidence-election.js";
-import type { HandlerScope } from "./handler.js";
-import type { Input } from "./input.js";
-import { type ApiError, NO_ERROR } from "./options.js";
-import { changePartition, type Election, type PartitionTargets } from "./partition-change.js";
-import type { PartitionKey } from "./partition-index.js";
-import type { TopicState } from "./state.js";
+import { Apis } from "../../protocol/apis.ts";
+import { errorResponse } from "../../protocol/error-response.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ElectLeadersRequest, ElectLeadersResponse } from "../../protocol/messages/43-elect-leaders.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { ConfigResource, NO_LEADER, type PartitionImage } from "../image.ts";
+import { directoryOf, hasPreferredLeader } from "../partition.ts";
+import { hasOnlineDirectory } from "../registration.ts";
+import { awaitsAddedReplica, mostCompleteLeader, reportedLeader } from "./evidence-election.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { Input } from "./input.ts";
+import { type ApiError, NO_ERROR } from "./options.ts";
+import { changePartition, type Election, type PartitionTargets } from "./partition-change.ts";
+import type { PartitionKey } from "./partition-index.ts";
+import type { TopicState } from "./state.ts";
 
 type Response = Input<ElectLeadersResponse>;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestCluster, testUuid } from "../controller.test.support.js";
-import { ClockVerdict } from "./broker-clocks.js";
-import type { ReplicaReport } from "./replica-evidence.js";
+import { TestCluster, testUuid } from "../controller.test.support.ts";
+import { ClockVerdict } from "./broker-clocks.ts";
+import type { ReplicaReport } from "./replica-evidence.ts";
 
 /** Returns a cluster whose three brokers have died, the leader of `t` last. */
 function afterOutage(): TestCluster {

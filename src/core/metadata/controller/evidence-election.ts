@@ -1,11 +1,11 @@
-import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
-import { electionVerdict, type ReplicaFacts, rankedEpoch, roleOf, uncleanLeader } from "../election-verdict.js";
-import type { PartitionImage } from "../image.js";
-import { directoryOf, isEligible } from "../partition.js";
-import { hasOnlineDirectory } from "../registration.js";
-import type { HandlerScope } from "./handler.js";
-import type { PartitionTargets } from "./partition-change.js";
-import type { ReplicaReport } from "./replica-evidence.js";
+import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.ts";
+import { electionVerdict, type ReplicaFacts, rankedEpoch, roleOf, uncleanLeader } from "../election-verdict.ts";
+import type { PartitionImage } from "../image.ts";
+import { directoryOf, isEligible } from "../partition.ts";
+import { hasOnlineDirectory } from "../registration.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { PartitionTargets } from "./partition-change.ts";
+import type { ReplicaReport } from "./replica-evidence.ts";
 
 /** A replica on an active broker, with its report from the current time without a leader. */
 interface Candidate extends ReplicaReport {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import { registration, TestCluster } from "../controller.test.support.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { registration, TestCluster } from "../controller.test.support.ts";
 import {
   ELR_VERSION,
   GROUP_VERSION,
@@ -10,8 +10,8 @@ import {
   SHARE_VERSION,
   STREAMS_VERSION,
   TRANSACTION_VERSION,
-} from "../feature-levels.js";
-import { ConfigResource } from "../image.js";
+} from "../feature-levels.ts";
+import { ConfigResource } from "../image.ts";
 
 const UPGRADE = 1;
 const SAFE_DOWNGRADE = 2;

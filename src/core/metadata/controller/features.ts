@@ -1,6 +1,6 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { UpdateFeaturesRequest } from "../../protocol/messages/57-update-features.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { UpdateFeaturesRequest } from "../../protocol/messages/57-update-features.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 import {
   ELR_VERSION,
   KRAFT_VERSION,
@@ -9,10 +9,10 @@ import {
   metadataChangedBetween,
   REQUIRED_METADATA_VERSIONS,
   supportsControllerRegistration,
-} from "../feature-levels.js";
-import { ConfigResource, type VersionRange } from "../image.js";
-import type { HandlerScope } from "./handler.js";
-import type { ControllerDecision } from "./options.js";
+} from "../feature-levels.ts";
+import { ConfigResource, type VersionRange } from "../image.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { ControllerDecision } from "./options.ts";
 
 /** Ids of UpdateFeaturesRequest.upgradeType. */
 const UPGRADE = 1;

@@ -1,10 +1,10 @@
-import type { Ports } from "../../ports/index.js";
-import type { Api } from "../../protocol/apis.js";
-import type { Value } from "../../protocol/schema.js";
-import type { BrokerSessions } from "./broker-sessions.js";
-import type { MutationQuota } from "./mutation-quota.js";
-import type { ControllerDecision, ControllerOptions } from "./options.js";
-import type { ControllerState } from "./state.js";
+import type { Ports } from "../../ports/index.ts";
+import type { Api } from "../../protocol/apis.ts";
+import type { Value } from "../../protocol/schema.ts";
+import type { BrokerSessions } from "./broker-sessions.ts";
+import type { MutationQuota } from "./mutation-quota.ts";
+import type { ControllerDecision, ControllerOptions } from "./options.ts";
+import type { ControllerState } from "./state.ts";
 
 /**
  * Input to a request handler. A handler must treat it as read-only, except for the heartbeat data

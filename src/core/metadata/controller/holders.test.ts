@@ -1,15 +1,15 @@
 // Which replicas the metadata lists as holders, and which of them an election waits for.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DIRECTORY_LOST } from "../../base/uuid.js";
-import { TestCluster, testUuid } from "../controller.test.support.js";
-import { ELR_VERSION } from "../feature-levels.js";
-import { type BrokerRegistration, type PartitionImage, RECOVERED, RECOVERING } from "../image.js";
-import { isUncleanElection, mergePartitionChange } from "../partition.js";
-import { BrokerSessions } from "./broker-sessions.js";
-import { reportedLeader } from "./evidence-election.js";
-import { changePartition, forgetHolders, leavesTooFewCopies, type PartitionTargets } from "./partition-change.js";
-import { ControllerState } from "./state.js";
+import { DIRECTORY_LOST } from "../../base/uuid.ts";
+import { TestCluster, testUuid } from "../controller.test.support.ts";
+import { ELR_VERSION } from "../feature-levels.ts";
+import { type BrokerRegistration, type PartitionImage, RECOVERED, RECOVERING } from "../image.ts";
+import { isUncleanElection, mergePartitionChange } from "../partition.ts";
+import { BrokerSessions } from "./broker-sessions.ts";
+import { reportedLeader } from "./evidence-election.ts";
+import { changePartition, forgetHolders, leavesTooFewCopies, type PartitionTargets } from "./partition-change.ts";
+import { ControllerState } from "./state.ts";
 
 const TOPIC_ID = testUuid("topic", 1);
 const directoriesWithLost = (lost: number) =>

@@ -1,4 +1,4 @@
-import type { ApiError } from "./options.js";
+import type { ApiError } from "./options.ts";
 
 /** Limits the rate at which a client creates and deletes partitions (KIP-599). */
 export interface MutationQuota {

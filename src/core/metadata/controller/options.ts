@@ -1,8 +1,8 @@
-import type { EventFeed } from "../../base/events.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import type { VersionRange } from "../image.js";
-import type { Retention } from "../shortening.js";
+import type { EventFeed } from "../../base/events.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import type { VersionRange } from "../image.ts";
+import type { Retention } from "../shortening.ts";
 
 /** The part of the metadata log that the controller uses. `RaftNode` implements it. */
 export interface ControllerLog {

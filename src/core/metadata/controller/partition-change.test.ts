@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DIRECTORY_UNASSIGNED, type Uuid } from "../../base/uuid.js";
-import { registration, testUuid } from "../controller.test.support.js";
-import { ELR_VERSION } from "../feature-levels.js";
-import { emptyImage, type LeaderRecoveryState, type PartitionImage } from "../image.js";
-import { buildPartitionChange, type Election } from "./partition-change.js";
-import { KAFKA_PARTITION_CHANGES } from "./partition-change.vectors.test.support.js";
-import { ControllerState } from "./state.js";
+import { DIRECTORY_UNASSIGNED, type Uuid } from "../../base/uuid.ts";
+import { registration, testUuid } from "../controller.test.support.ts";
+import { ELR_VERSION } from "../feature-levels.ts";
+import { emptyImage, type LeaderRecoveryState, type PartitionImage } from "../image.ts";
+import { buildPartitionChange, type Election } from "./partition-change.ts";
+import { KAFKA_PARTITION_CHANGES } from "./partition-change.vectors.test.support.ts";
+import { ControllerState } from "./state.ts";
 
 type Ids = number[];
 type Vector = [

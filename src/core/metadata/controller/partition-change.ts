@@ -1,8 +1,8 @@
-import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import type { ElectionVerdict } from "../election-verdict.js";
-import { bumpsLeaderEpochOnShrink, partitionRecordVersion, supportsDirectories } from "../feature-levels.js";
-import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "../image.js";
+import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import type { ElectionVerdict } from "../election-verdict.ts";
+import { bumpsLeaderEpochOnShrink, partitionRecordVersion, supportsDirectories } from "../feature-levels.ts";
+import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "../image.ts";
 import {
   directoryOf,
   holdersOf,
@@ -10,10 +10,10 @@ import {
   mergePartitionChange,
   NO_LEADER_CHANGE,
   NO_RECOVERY_CHANGE,
-} from "../partition.js";
-import type { PartitionChangeRecord } from "../records.js";
-import { defaultDirectory } from "../registration.js";
-import type { ControllerState } from "./state.js";
+} from "../partition.ts";
+import type { PartitionChangeRecord } from "../records.ts";
+import { defaultDirectory } from "../registration.ts";
+import type { ControllerState } from "./state.ts";
 
 export type Election = "preferred" | "online" | "unclean";
 

@@ -1,4 +1,4 @@
-import type { Uuid } from "../../base/uuid.js";
+import type { Uuid } from "../../base/uuid.ts";
 
 export interface PartitionKey {
   readonly topicId: Uuid;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { TestCluster } from "../controller.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { TestCluster } from "../controller.test.support.ts";
 
 function createCluster(placement: number, seed = 1, brokers = [1, 2, 3]): TestCluster {
   const cluster = new TestCluster({ seed, options: { placement } });

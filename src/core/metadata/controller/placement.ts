@@ -1,7 +1,7 @@
-import { crc32c } from "../../base/crc32c.js";
-import { SeededRandom } from "../../base/random.js";
-import type { Random } from "../../ports/random.js";
-import { isInternalTopic } from "../coordinator-types.js";
+import { crc32c } from "../../base/crc32c.ts";
+import { SeededRandom } from "../../base/random.ts";
+import type { Random } from "../../ports/random.ts";
+import { isInternalTopic } from "../coordinator-types.ts";
 
 export interface UsableBroker {
   readonly id: number;

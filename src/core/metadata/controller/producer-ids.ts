@@ -1,10 +1,10 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { AllocateProducerIdsRequest } from "../../protocol/messages/67-allocate-producer-ids.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { brokerEpochError } from "./broker-registration.js";
-import type { HandlerScope } from "./handler.js";
-import type { ControllerDecision } from "./options.js";
-import type { ControllerState } from "./state.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { AllocateProducerIdsRequest } from "../../protocol/messages/67-allocate-producer-ids.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { brokerEpochError } from "./broker-registration.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { ControllerDecision } from "./options.ts";
+import type { ControllerState } from "./state.ts";
 
 const PRODUCER_ID_BLOCK = 1000;
 const SKIPPED_IDS = 1_000_000_000;

@@ -1,10 +1,10 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { ConfigResource, configKey } from "../image.js";
-import { HOW_TO_LIFT, isProtected, PROTECTED } from "../protection.js";
-import { affectsRetention, type Retention, shortenings, shorteningsText, withOverrides } from "../shortening.js";
-import type { HandlerScope } from "./handler.js";
-import type { ApiError } from "./options.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { ConfigResource, configKey } from "../image.ts";
+import { HOW_TO_LIFT, isProtected, PROTECTED } from "../protection.ts";
+import { affectsRetention, type Retention, shortenings, shorteningsText, withOverrides } from "../shortening.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { ApiError } from "./options.ts";
 
 type Overrides = ReadonlyMap<string, string>;
 type OverridesOf = (type: number, name: string) => Overrides;

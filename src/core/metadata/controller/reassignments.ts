@@ -1,22 +1,22 @@
-import { ErrorCode } from "../../protocol/errors.js";
+import { ErrorCode } from "../../protocol/errors.ts";
 import type {
   AlterPartitionReassignmentsRequest,
   AlterPartitionReassignmentsResponse,
-} from "../../protocol/messages/45-alter-partition-reassignments.js";
+} from "../../protocol/messages/45-alter-partition-reassignments.ts";
 import type {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
-} from "../../protocol/messages/46-list-partition-reassignments.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import type { PartitionImage } from "../image.js";
-import { holdersOf, isReassigning } from "../partition.js";
-import { replicasError } from "./assignments.js";
-import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.js";
-import type { HandlerScope } from "./handler.js";
-import type { Input } from "./input.js";
-import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
-import { changePartition, leavesTooFewCopies, type PartitionTargets, sameItems } from "./partition-change.js";
-import type { TopicState } from "./state.js";
+} from "../../protocol/messages/46-list-partition-reassignments.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import type { PartitionImage } from "../image.ts";
+import { holdersOf, isReassigning } from "../partition.ts";
+import { replicasError } from "./assignments.ts";
+import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { Input } from "./input.ts";
+import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.ts";
+import { changePartition, leavesTooFewCopies, type PartitionTargets, sameItems } from "./partition-change.ts";
+import type { TopicState } from "./state.ts";
 
 type AlterResult = NonNullable<Input<AlterPartitionReassignmentsResponse>["responses"]>[number];
 

@@ -1,9 +1,9 @@
-import { type Uuid, uuidToBytes } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { BrokerRegistrationRequest } from "../../protocol/messages/62-broker-registration.js";
-import type { ControllerRegistrationRequest } from "../../protocol/messages/70-controller-registration.js";
-import type { UnregisterControllerRequest } from "../../protocol/messages/94-unregister-controller.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
+import { type Uuid, uuidToBytes } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { BrokerRegistrationRequest } from "../../protocol/messages/62-broker-registration.ts";
+import type { ControllerRegistrationRequest } from "../../protocol/messages/70-controller-registration.ts";
+import type { UnregisterControllerRequest } from "../../protocol/messages/94-unregister-controller.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 import {
   KRAFT_VERSION,
   METADATA_VERSION,
@@ -11,13 +11,13 @@ import {
   supportsControllerRegistration,
   supportsControllerUnregistration,
   supportsDirectories,
-} from "../feature-levels.js";
-import type { BrokerRegistration } from "../image.js";
-import { fenceBrokers } from "./brokers.js";
-import { updateLeadersAndIsrs } from "./elections.js";
-import type { HandlerScope } from "./handler.js";
-import type { ControllerDecision } from "./options.js";
-import type { PartitionKey } from "./partition-index.js";
+} from "../feature-levels.ts";
+import type { BrokerRegistration } from "../image.ts";
+import { fenceBrokers } from "./brokers.ts";
+import { updateLeadersAndIsrs } from "./elections.ts";
+import type { HandlerScope } from "./handler.ts";
+import type { ControllerDecision } from "./options.ts";
+import type { PartitionKey } from "./partition-index.ts";
 
 /**
  * First request version that includes the broker's previous epoch, which shows whether the broker

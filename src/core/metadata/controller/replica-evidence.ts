@@ -1,5 +1,5 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { BrokerHeartbeatRequest } from "../../protocol/messages/63-broker-heartbeat.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { BrokerHeartbeatRequest } from "../../protocol/messages/63-broker-heartbeat.ts";
 
 /** What a broker reports about one of its replicas. See `BrokerHeartbeatRequest.replicaReports`. */
 export type ReplicaReport = NonNullable<BrokerHeartbeatRequest["replicaReports"]>[number];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/errors.js";
-import { TestCluster } from "../controller.test.support.js";
+import { errorName } from "../../protocol/errors.ts";
+import { TestCluster } from "../controller.test.support.ts";
 
 const ALTER_USER_SCRAM_CREDENTIALS = 51;
 const [SHA_256, SHA_512] = [1, 2];

@@ -1,14 +1,14 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { AlterUserScramCredentialsRequest } from "../../protocol/messages/51-alter-user-scram-credentials.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { AlterUserScramCredentialsRequest } from "../../protocol/messages/51-alter-user-scram-credentials.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 import {
   deriveScramKeys,
   MAX_ITERATIONS,
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
-} from "../../protocol/sasl/scram-mechanisms.js";
-import type { HandlerScope } from "./handler.js";
-import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
+} from "../../protocol/sasl/scram-mechanisms.ts";
+import type { HandlerScope } from "./handler.ts";
+import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.ts";
 
 type Upsertion = AlterUserScramCredentialsRequest["upsertions"][number];
 

@@ -1,8 +1,8 @@
-import { assert } from "../../base/assert.js";
-import type { Uuid } from "../../base/uuid.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { changedQuotas, clientQuotaKey } from "../client-quotas.js";
-import { ELR_VERSION, KRAFT_VERSION, METADATA_VERSION } from "../feature-levels.js";
+import { assert } from "../../base/assert.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { changedQuotas, clientQuotaKey } from "../client-quotas.ts";
+import { ELR_VERSION, KRAFT_VERSION, METADATA_VERSION } from "../feature-levels.ts";
 import {
   type BrokerRegistration,
   type ClientQuotaImage,
@@ -12,7 +12,7 @@ import {
   type MetadataImage,
   NO_LEADER,
   type PartitionImage,
-} from "../image.js";
+} from "../image.ts";
 import {
   hasPreferredLeader,
   isReassigning,
@@ -20,12 +20,12 @@ import {
   mergePartitionChange,
   partitionFromRecord,
   withoutElr,
-} from "../partition.js";
-import type { ClientQuotaRecord, ConfigRecord } from "../records.js";
-import { brokerFromRecord, controllerFromRecord, FENCE, mergeBrokerChange } from "../registration.js";
-import { AclState } from "./acls.js";
-import { PartitionIndex, PartitionSet } from "./partition-index.js";
-import { ReplicaEvidence } from "./replica-evidence.js";
+} from "../partition.ts";
+import type { ClientQuotaRecord, ConfigRecord } from "../records.ts";
+import { brokerFromRecord, controllerFromRecord, FENCE, mergeBrokerChange } from "../registration.ts";
+import { AclState } from "./acls.ts";
+import { PartitionIndex, PartitionSet } from "./partition-index.ts";
+import { ReplicaEvidence } from "./replica-evidence.ts";
 
 export interface TopicState {
   readonly name: string;

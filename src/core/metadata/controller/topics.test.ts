@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import { ZERO_UUID } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { TestCluster } from "../controller.test.support.js";
-import { ConfigResource } from "../image.js";
-import { placeReplicas } from "./placement.js";
+import { SeededRandom } from "../../base/random.ts";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { TestCluster } from "../controller.test.support.ts";
+import { ConfigResource } from "../image.ts";
+import { placeReplicas } from "./placement.ts";
 
 function createCluster(options: ConstructorParameters<typeof TestCluster>[0] = {}): TestCluster {
   const created = new TestCluster(options);

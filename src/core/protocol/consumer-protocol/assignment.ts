@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1–3: the same on the wire
  */
-import { array, bytes, message, string, type Value } from "../schema.js";
+import { array, bytes, message, string, type Value } from "../schema.ts";
 
 export const ConsumerProtocolAssignment = message("ConsumerProtocolAssignment", "0-3", "none", {
   assignedPartitions: array("0+").of({

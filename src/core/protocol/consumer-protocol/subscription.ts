@@ -6,7 +6,7 @@
  * - 2: adds generationId
  * - 3: adds rackId
  */
-import { array, bytes, int32, message, string, type Value } from "../schema.js";
+import { array, bytes, int32, message, string, type Value } from "../schema.ts";
 
 export const ConsumerProtocolSubscription = message("ConsumerProtocolSubscription", "0-3", "none", {
   topics: array("0+").of("string"),

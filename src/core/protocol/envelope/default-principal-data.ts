@@ -2,7 +2,7 @@
  * The principal within an Envelope request, preceded by its int16 version (Kafka:
  * DefaultKafkaPrincipalBuilder).
  */
-import { array, bool, message, string, type Value } from "../schema.js";
+import { array, bool, message, string, type Value } from "../schema.ts";
 
 export const DefaultPrincipalData = message("DefaultPrincipalData", "0", "0+", {
   type: string("0+"),

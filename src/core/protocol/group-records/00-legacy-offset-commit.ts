@@ -1,5 +1,5 @@
 /** Record type 0: a committed offset in the format of the oldest Kafka versions. */
-import { int32, int64, message, string, type Value } from "../schema.js";
+import { int32, int64, message, string, type Value } from "../schema.ts";
 
 export const LegacyOffsetCommitKey = message("LegacyOffsetCommitKey", "0", "none", {
   group: string("0"),

@@ -7,7 +7,7 @@
  * - 3: adds leaderEpoch
  * - 4: flexible; adds topicId (tagged)
  */
-import { int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const OffsetCommitKey = message("OffsetCommitKey", "0", "none", {
   group: string("0"),

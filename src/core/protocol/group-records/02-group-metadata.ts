@@ -7,7 +7,7 @@
  * - 3: adds groupInstanceId
  * - 4: flexible
  */
-import { array, bytes, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bytes, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const GroupMetadataKey = message("GroupMetadataKey", "0", "none", {
   group: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 3: the epoch of a consumer group. */
-import { hash64, int32, message, string, type Value } from "../schema.js";
+import { hash64, int32, message, string, type Value } from "../schema.ts";
 
 export const ConsumerGroupMetadataKey = message("ConsumerGroupMetadataKey", "0", "none", {
   groupId: string("0"),

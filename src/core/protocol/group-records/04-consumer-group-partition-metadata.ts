@@ -2,7 +2,7 @@
  * Record type 4: partitions and racks of subscribed topics. Deprecated: Kafka 4.1 and later
  * versions write only tombstones.
  */
-import { array, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const ConsumerGroupPartitionMetadataKey = message("ConsumerGroupPartitionMetadataKey", "0", "none", {
   groupId: string("0"),

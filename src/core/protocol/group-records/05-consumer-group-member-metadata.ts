@@ -1,5 +1,5 @@
 /** Record type 5: a member of a consumer group. */
-import { array, bytes, int32, message, string, struct, type Value } from "../schema.js";
+import { array, bytes, int32, message, string, struct, type Value } from "../schema.ts";
 
 export const ConsumerGroupMemberMetadataKey = message("ConsumerGroupMemberMetadataKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 6: the epoch of a consumer group's target assignment. */
-import { int32, int64, message, string, type Value } from "../schema.js";
+import { int32, int64, message, string, type Value } from "../schema.ts";
 
 export const ConsumerGroupTargetAssignmentMetadataKey = message(
   "ConsumerGroupTargetAssignmentMetadataKey",

@@ -1,5 +1,5 @@
 /** Record type 7: the target assignment of a consumer. */
-import { array, message, string, uuid, type Value } from "../schema.js";
+import { array, message, string, uuid, type Value } from "../schema.ts";
 
 export const ConsumerGroupTargetAssignmentMemberKey = message("ConsumerGroupTargetAssignmentMemberKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 8: a consumer's current assignment, epoch and state. */
-import { array, int8, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, int8, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const ConsumerGroupCurrentMemberAssignmentKey = message("ConsumerGroupCurrentMemberAssignmentKey", "0", "none", {
   groupId: string("0"),

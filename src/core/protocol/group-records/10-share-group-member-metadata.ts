@@ -1,5 +1,5 @@
 /** Record type 10: a member of a share group. */
-import { array, message, string, type Value } from "../schema.js";
+import { array, message, string, type Value } from "../schema.ts";
 
 export const ShareGroupMemberMetadataKey = message("ShareGroupMemberMetadataKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 11: the epoch of a share group. */
-import { hash64, int32, message, string, type Value } from "../schema.js";
+import { hash64, int32, message, string, type Value } from "../schema.ts";
 
 export const ShareGroupMetadataKey = message("ShareGroupMetadataKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 12: the epoch of a share group's target assignment. */
-import { int32, int64, message, string, type Value } from "../schema.js";
+import { int32, int64, message, string, type Value } from "../schema.ts";
 
 export const ShareGroupTargetAssignmentMetadataKey = message("ShareGroupTargetAssignmentMetadataKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 13: the target assignment of a share group member. */
-import { array, message, string, uuid, type Value } from "../schema.js";
+import { array, message, string, uuid, type Value } from "../schema.ts";
 
 export const ShareGroupTargetAssignmentMemberKey = message("ShareGroupTargetAssignmentMemberKey", "0", "none", {
   groupId: string("0"),

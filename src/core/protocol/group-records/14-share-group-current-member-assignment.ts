@@ -1,5 +1,5 @@
 /** Record type 14: the current assignment of a share group member. */
-import { array, int8, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, int8, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const ShareGroupCurrentMemberAssignmentKey = message("ShareGroupCurrentMemberAssignmentKey", "0", "none", {
   groupId: string("0"),

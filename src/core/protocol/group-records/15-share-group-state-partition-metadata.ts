@@ -1,5 +1,5 @@
 /** Record type 15: the share partitions that are initialized or being deleted. */
-import { array, message, string, uuid, type Value } from "../schema.js";
+import { array, message, string, uuid, type Value } from "../schema.ts";
 
 export const ShareGroupStatePartitionMetadataKey = message("ShareGroupStatePartitionMetadataKey", "0", "none", {
   groupId: string("0"),

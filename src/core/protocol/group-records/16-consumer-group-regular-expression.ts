@@ -1,5 +1,5 @@
 /** Record type 16: the topics that a subscribed regular expression matched. */
-import { array, int64, message, string, type Value } from "../schema.js";
+import { array, int64, message, string, type Value } from "../schema.ts";
 
 export const ConsumerGroupRegularExpressionKey = message("ConsumerGroupRegularExpressionKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 17: the epoch of a streams group. */
-import { array, hash64, int32, message, string, type Value } from "../schema.js";
+import { array, hash64, int32, message, string, type Value } from "../schema.ts";
 
 export const StreamsGroupMetadataKey = message("StreamsGroupMetadataKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 19: a member of a streams group. */
-import { array, int32, message, string, struct, uint16, type Value } from "../schema.js";
+import { array, int32, message, string, struct, uint16, type Value } from "../schema.ts";
 
 export const StreamsGroupMemberMetadataKey = message("StreamsGroupMemberMetadataKey", "0", "none", {
   groupId: string("0"),

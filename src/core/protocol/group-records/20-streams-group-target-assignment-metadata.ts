@@ -1,5 +1,5 @@
 /** Record type 20: the epoch of a streams group's target assignment. */
-import { int32, int64, message, string, type Value } from "../schema.js";
+import { int32, int64, message, string, type Value } from "../schema.ts";
 
 export const StreamsGroupTargetAssignmentMetadataKey = message("StreamsGroupTargetAssignmentMetadataKey", "0", "none", {
   groupId: string("0"),

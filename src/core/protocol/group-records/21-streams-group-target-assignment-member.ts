@@ -1,5 +1,5 @@
 /** Record type 21: the target tasks of a streams group member. */
-import { array, message, string, type Value } from "../schema.js";
+import { array, message, string, type Value } from "../schema.ts";
 
 export const StreamsGroupTargetAssignmentMemberKey = message("StreamsGroupTargetAssignmentMemberKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 22: the current tasks of a streams group member. */
-import { array, int8, int32, message, string, type Value } from "../schema.js";
+import { array, int8, int32, message, string, type Value } from "../schema.ts";
 
 export const StreamsGroupCurrentMemberAssignmentKey = message("StreamsGroupCurrentMemberAssignmentKey", "0", "none", {
   groupId: string("0"),

@@ -1,5 +1,5 @@
 /** Record type 23: the topology of a streams group. */
-import { array, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const StreamsGroupTopologyKey = message("StreamsGroupTopologyKey", "0", "none", {
   groupId: string("0"),

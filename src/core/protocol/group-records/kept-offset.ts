@@ -2,8 +2,8 @@
  * Holdfast's record type 10000: a committed offset of a deleted topic, kept for `holdfast undo`.
  * Apache Kafka and earlier releases skip records of unknown types.
  */
-import { coordinatorRecord } from "../coordinator-record.js";
-import { int32, int64, message, string, uuid } from "../schema.js";
+import { coordinatorRecord } from "../coordinator-record.ts";
+import { int32, int64, message, string, uuid } from "../schema.ts";
 
 export const KeptOffset = coordinatorRecord(
   10_000,

@@ -4,7 +4,7 @@
  * - 1: oldest version in Kafka 4
  * - 2: flexible
  */
-import { array, bool, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.ts";
 
 export const RequestHeader = message("RequestHeader", "1-2", "2+", {
   requestApiKey: int16("0+"),

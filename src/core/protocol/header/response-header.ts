@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: flexible
  */
-import { int32, message, type Value } from "../schema.js";
+import { int32, message, type Value } from "../schema.ts";
 
 export const ResponseHeader = message("ResponseHeader", "0-1", "1+", {
   correlationId: int32("0+"),

@@ -14,7 +14,7 @@
  * - 12: a transactional produce implicitly adds its partitions to the transaction (KIP-890)
  * - 13: request and response replace name with topicId
  */
-import { array, int16, int32, int64, message, records, string, struct, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, records, string, struct, uuid, type Value } from "../schema.ts";
 
 export const ProduceRequest = message("ProduceRequest", "3-13", "9+", {
   transactionalId: string("3+", { nullable: "3+", default: null }),

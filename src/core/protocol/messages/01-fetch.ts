@@ -49,8 +49,8 @@ import {
   struct,
   uuid,
   type Value,
-} from "../schema.js";
-import { VOTER_VIEW } from "../voter-view-field.js";
+} from "../schema.ts";
+import { VOTER_VIEW } from "../voter-view-field.ts";
 
 export const FetchRequest = message("FetchRequest", "4-18", "12+", {
   clusterId: string("12+", { nullable: "12+", default: null, tag: 0, ignorable: true }),

@@ -14,7 +14,7 @@
  * - 10: request adds timeoutMs for slow remote storage (KIP-1075)
  * - 11: timestamp −6, the earliest offset not yet tiered (KIP-1023)
  */
-import { array, bool, int8, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 /** The `replicaId` of a tool that wants the state of this replica, even if it does not lead. Fetch has it too. */
 export const DEBUGGING_REPLICA = -2;

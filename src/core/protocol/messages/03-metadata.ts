@@ -18,7 +18,7 @@
  * - 12: response name may be null
  * - 13: response adds errorCode
  */
-import { array, bool, encodableArray, int16, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, bool, encodableArray, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const MetadataRequest = message("MetadataRequest", "0-13", "9+", {
   topics: array("0+", { nullable: "1+" }).of({

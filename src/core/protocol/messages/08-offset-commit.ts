@@ -11,7 +11,7 @@
  * - 9: supports the consumer protocol (KIP-848); may return STALE_MEMBER_EPOCH
  * - 10: request and response replace name with topicId
  */
-import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const OffsetCommitRequest = message("OffsetCommitRequest", "2-10", "8+", {
   groupId: string("0+"),

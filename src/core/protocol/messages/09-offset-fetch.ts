@@ -13,7 +13,7 @@
  * - 9: request adds memberId and memberEpoch (KIP-848)
  * - 10: request and response replace name with topicId
  */
-import { array, bool, encodableArray, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, bool, encodableArray, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const OffsetFetchRequest = message("OffsetFetchRequest", "1-10", "6+", {
   groupId: string("0-7"),

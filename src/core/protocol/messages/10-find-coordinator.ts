@@ -11,7 +11,7 @@
  * - 5: may return TRANSACTION_ABORTABLE (KIP-890)
  * - 6: key type 2, share partitions (KIP-932)
  */
-import { array, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const FindCoordinatorRequest = message("FindCoordinatorRequest", "0-6", "3+", {
   key: string("0-3"),

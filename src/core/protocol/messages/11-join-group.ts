@@ -12,7 +12,7 @@
  * - 8: request adds reason
  * - 9: response adds skipAssignment
  */
-import { array, bool, bytes, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, bytes, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const JoinGroupRequest = message("JoinGroupRequest", "0-9", "6+", {
   groupId: string("0+"),

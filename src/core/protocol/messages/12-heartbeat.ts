@@ -7,7 +7,7 @@
  * - 3: request adds groupInstanceId
  * - 4: flexible
  */
-import { int16, int32, message, string, type Value } from "../schema.js";
+import { int16, int32, message, string, type Value } from "../schema.ts";
 
 export const HeartbeatRequest = message("HeartbeatRequest", "0-4", "4+", {
   groupId: string("0+"),

@@ -9,7 +9,7 @@
  * - 4: flexible
  * - 5: request adds reason
  */
-import { array, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const LeaveGroupRequest = message("LeaveGroupRequest", "0-5", "4+", {
   groupId: string("0+"),

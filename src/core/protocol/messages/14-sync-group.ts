@@ -8,7 +8,7 @@
  * - 4: flexible
  * - 5: request and response add protocolType and protocolName
  */
-import { array, bytes, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bytes, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const SyncGroupRequest = message("SyncGroupRequest", "0-5", "4+", {
   groupId: string("0+"),

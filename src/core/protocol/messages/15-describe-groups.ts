@@ -9,7 +9,7 @@
  * - 5: flexible
  * - 6: response adds errorMessage; GROUP_ID_NOT_FOUND for a missing group (KIP-1043)
  */
-import { array, bool, bytes, encodableArray, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, bytes, encodableArray, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const DescribeGroupsRequest = message("DescribeGroupsRequest", "0-6", "5+", {
   groups: array("0+").of("string"),

@@ -8,7 +8,7 @@
  * - 4: request adds statesFilter; response adds groupState
  * - 5: request adds typesFilter; response adds groupType
  */
-import { array, encodableArray, int16, int32, message, string, type Value } from "../schema.js";
+import { array, encodableArray, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const ListGroupsRequest = message("ListGroupsRequest", "0-5", "3+", {
   statesFilter: array("4+").of("string"),

@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: tokens are sent in SaslAuthenticate (KIP-152)
  */
-import { array, int16, message, string, type Value } from "../schema.js";
+import { array, int16, message, string, type Value } from "../schema.ts";
 
 export const SaslHandshakeRequest = message("SaslHandshakeRequest", "0-1", "none", {
   mechanism: string("0+"),

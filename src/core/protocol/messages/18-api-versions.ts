@@ -11,7 +11,7 @@
  * - 4: includes features whose lowest level is 0
  * - 5: request adds clusterId and nodeId; may return REBOOTSTRAP_REQUIRED (KIP-1242)
  */
-import { array, bool, bytes, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, bool, bytes, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.ts";
 
 /** The `clientSoftwareName` of Holdfast's nodes and commands. */
 export const OWN_SOFTWARE = "holdfast";

@@ -9,7 +9,7 @@
  * - 6: may return THROTTLING_QUOTA_EXCEEDED (KIP-599)
  * - 7: response adds topicId
  */
-import { array, bool, int8, int16, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const CreateTopicsRequest = message("CreateTopicsRequest", "2-7", "5+", {
   topics: array("0+").of({

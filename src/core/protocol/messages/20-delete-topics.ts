@@ -8,7 +8,7 @@
  * - 5: response adds errorMessage
  * - 6: request adds topics; drops topicNames; response adds topicId; name may be null
  */
-import { array, int16, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const DeleteTopicsRequest = message("DeleteTopicsRequest", "1-6", "4+", {
   topics: array("6+").of({

@@ -5,7 +5,7 @@
  * - 1: the broker responds before it throttles (KIP-219)
  * - 2: flexible
  */
-import { array, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const DeleteRecordsRequest = message("DeleteRecordsRequest", "0-2", "2+", {
   topics: array("0+").of({

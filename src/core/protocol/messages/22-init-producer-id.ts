@@ -11,7 +11,7 @@
  * - 6: request adds enable2Pc and keepPreparedTxn; response adds ongoingTxnProducerId and
  *   ongoingTxnProducerEpoch; two-phase commit (KIP-939), not released in 4.4.0
  */
-import { bool, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { bool, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const InitProducerIdRequest = message("InitProducerIdRequest", "0-6", "2+", {
   transactionalId: string("0+", { nullable: "0+" }),

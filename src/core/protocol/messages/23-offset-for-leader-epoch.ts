@@ -6,7 +6,7 @@
  * - 3: request adds replicaId
  * - 4: flexible
  */
-import { array, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const OffsetForLeaderEpochRequest = message("OffsetForLeaderEpochRequest", "2-4", "4+", {
   replicaId: int32("3+", { default: -2, ignorable: true }),

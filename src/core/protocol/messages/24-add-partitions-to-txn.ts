@@ -11,7 +11,7 @@
  *   drops resultsByTopicV3AndBelow; brokers can send several transactions in one request (KIP-890)
  * - 5: may return TRANSACTION_ABORTABLE (KIP-890)
  */
-import { array, bool, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 const addPartitionsToTxnTopic = {
   name: string("0+"),

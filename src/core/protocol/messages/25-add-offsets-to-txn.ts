@@ -7,7 +7,7 @@
  * - 3: flexible
  * - 4: may return TRANSACTION_ABORTABLE (KIP-890)
  */
-import { int16, int32, int64, message, string, type Value } from "../schema.js";
+import { int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const AddOffsetsToTxnRequest = message("AddOffsetsToTxnRequest", "0-4", "3+", {
   transactionalId: string("0+"),

@@ -8,7 +8,7 @@
  * - 4: may return TRANSACTION_ABORTABLE (KIP-890)
  * - 5: response adds producerId and producerEpoch; the producer gets its next epoch (KIP-890)
  */
-import { bool, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { bool, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const EndTxnRequest = message("EndTxnRequest", "0-5", "3+", {
   transactionalId: string("0+"),

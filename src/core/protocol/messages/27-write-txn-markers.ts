@@ -5,7 +5,7 @@
  * - 1: oldest version in Kafka 4
  * - 2: request adds transactionVersion
  */
-import { array, bool, int8, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const WriteTxnMarkersRequest = message("WriteTxnMarkersRequest", "1-2", "1+", {
   markers: array("0+").of({

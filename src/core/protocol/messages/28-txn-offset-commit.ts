@@ -9,7 +9,7 @@
  * - 5: implicitly adds the partition of __consumer_offsets to the transaction (KIP-890)
  * - 6: topicId replaces name; may return GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319)
  */
-import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-6", "3+", {
   transactionalId: string("0+"),

@@ -5,7 +5,7 @@
  * - 2: flexible
  * - 3: resource type user (KIP-373)
  */
-import { array, encodableArray, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, encodableArray, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const DescribeAclsRequest = message("DescribeAclsRequest", "1-3", "2+", {
   resourceTypeFilter: int8("0+"),

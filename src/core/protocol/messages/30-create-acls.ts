@@ -5,7 +5,7 @@
  * - 2: flexible
  * - 3: resource type user (KIP-373)
  */
-import { array, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const CreateAclsRequest = message("CreateAclsRequest", "1-3", "2+", {
   creations: array("0+").of({

@@ -6,7 +6,7 @@
  * - 3: request adds includeDocumentation; response adds configType and documentation
  * - 4: flexible
  */
-import { array, bool, encodableArray, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, encodableArray, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const DescribeConfigsRequest = message("DescribeConfigsRequest", "1-4", "4+", {
   resources: array("0+").of({

@@ -6,7 +6,7 @@
  * - 1: the broker responds before it throttles (KIP-219)
  * - 2: flexible
  */
-import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const AlterConfigsRequest = message("AlterConfigsRequest", "0-2", "2+", {
   resources: array("0+").of({

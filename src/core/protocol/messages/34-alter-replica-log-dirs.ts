@@ -7,7 +7,7 @@
  * `acceptLoss` is a Holdfast extension. It lists replicas that must give up the damaged batches that
  * no other replica has. Apache Kafka ignores unknown tags.
  */
-import { array, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const AlterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", "1-2", "2+", {
   dirs: array("0+").of({

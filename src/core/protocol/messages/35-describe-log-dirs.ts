@@ -23,7 +23,7 @@ import {
   struct,
   uuid,
   type Value,
-} from "../schema.js";
+} from "../schema.ts";
 
 export const DescribeLogDirsRequest = message("DescribeLogDirsRequest", "1-5", "2+", {
   topics: array("0+", { nullable: "0+" }).of({

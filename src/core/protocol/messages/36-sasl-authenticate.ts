@@ -5,7 +5,7 @@
  * - 1: response adds sessionLifetimeMs
  * - 2: flexible
  */
-import { bytes, int16, int64, message, string, type Value } from "../schema.js";
+import { bytes, int16, int64, message, string, type Value } from "../schema.ts";
 
 export const SaslAuthenticateRequest = message("SaslAuthenticateRequest", "0-2", "2+", {
   authBytes: bytes("0+"),

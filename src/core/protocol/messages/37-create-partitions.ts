@@ -6,7 +6,7 @@
  * - 2: flexible
  * - 3: may return THROTTLING_QUOTA_EXCEEDED (KIP-599)
  */
-import { array, bool, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const CreatePartitionsRequest = message("CreatePartitionsRequest", "0-3", "2+", {
   topics: array("0+").of({

@@ -6,7 +6,7 @@
  * - 3: request adds ownerPrincipalType and ownerPrincipalName; response adds
  *   tokenRequesterPrincipalType and tokenRequesterPrincipalName
  */
-import { array, bytes, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bytes, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const CreateDelegationTokenRequest = message("CreateDelegationTokenRequest", "1-3", "2+", {
   ownerPrincipalType: string("3+", { nullable: "3+" }),

@@ -4,7 +4,7 @@
  * - 1: oldest version in Kafka 4
  * - 2: flexible
  */
-import { bytes, int16, int32, int64, message, type Value } from "../schema.js";
+import { bytes, int16, int32, int64, message, type Value } from "../schema.ts";
 
 export const RenewDelegationTokenRequest = message("RenewDelegationTokenRequest", "1-2", "2+", {
   hmac: bytes("0+"),

@@ -5,7 +5,7 @@
  * - 2: flexible
  * - 3: response adds tokenRequesterPrincipalType and tokenRequesterPrincipalName
  */
-import { array, bytes, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bytes, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const DescribeDelegationTokenRequest = message("DescribeDelegationTokenRequest", "1-3", "2+", {
   owners: array("0+", { nullable: "0+" }).of({

@@ -6,7 +6,7 @@
  * - 2: flexible
  * - 3: response adds errorMessage
  */
-import { array, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const DeleteGroupsRequest = message("DeleteGroupsRequest", "0-3", "2+", {
   groupsNames: array("0+").of("string"),

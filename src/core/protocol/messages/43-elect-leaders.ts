@@ -6,7 +6,7 @@
  * - 1: request adds electionType; response adds errorCode
  * - 2: flexible
  */
-import { array, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const ElectLeadersRequest = message("ElectLeadersRequest", "0-2", "2+", {
   electionType: int8("1+"),

@@ -5,7 +5,7 @@
  * - 0: first version
  * - 1: flexible
  */
-import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const IncrementalAlterConfigsRequest = message("IncrementalAlterConfigsRequest", "0-1", "1+", {
   resources: array("0+").of({

@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: request and response add allowReplicationFactorChange
  */
-import { array, bool, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const AlterPartitionReassignmentsRequest = message("AlterPartitionReassignmentsRequest", "0-1", "0+", {
   timeoutMs: int32("0+", { default: 60000 }),

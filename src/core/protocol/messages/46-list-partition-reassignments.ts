@@ -1,5 +1,5 @@
 /** ListPartitionReassignments (key 46): lists the reassignments in progress. */
-import { array, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const ListPartitionReassignmentsRequest = message("ListPartitionReassignmentsRequest", "0", "0+", {
   timeoutMs: int32("0+", { default: 60000 }),

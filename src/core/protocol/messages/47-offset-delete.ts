@@ -1,5 +1,5 @@
 /** OffsetDelete (key 47): deletes a group's committed offsets. */
-import { array, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const OffsetDeleteRequest = message("OffsetDeleteRequest", "0", "none", {
   groupId: string("0+"),

@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: flexible
  */
-import { array, bool, float64, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, float64, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const DescribeClientQuotasRequest = message("DescribeClientQuotasRequest", "0-1", "1+", {
   components: array("0+").of({

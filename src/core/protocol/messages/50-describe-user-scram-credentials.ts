@@ -1,5 +1,5 @@
 /** DescribeUserScramCredentials (key 50): lists the users with SCRAM credentials. */
-import { array, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const DescribeUserScramCredentialsRequest = message("DescribeUserScramCredentialsRequest", "0", "0+", {
   users: array("0+", { nullable: "0+" }).of({

@@ -1,5 +1,5 @@
 /** AlterUserScramCredentials (key 51): adds, changes and deletes SCRAM credentials. */
-import { array, bytes, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bytes, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const AlterUserScramCredentialsRequest = message("AlterUserScramCredentialsRequest", "0", "0+", {
   deletions: array("0+").of({

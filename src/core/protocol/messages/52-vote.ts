@@ -10,8 +10,8 @@
  * `knownDirectoryId`, a voter names the directory with which it last saw the other one join (see
  * `Standing`). `voterView` has the voters in the sender's log. Apache Kafka ignores unknown tags.
  */
-import { array, bool, int16, int32, int64, message, string, struct, uint16, uuid, type Value } from "../schema.js";
-import { VOTER_VIEW } from "../voter-view-field.js";
+import { array, bool, int16, int32, int64, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
+import { VOTER_VIEW } from "../voter-view-field.ts";
 
 export const VoteRequest = message("VoteRequest", "0-2", "0+", {
   clusterId: string("0+", { nullable: "0+", default: null }),

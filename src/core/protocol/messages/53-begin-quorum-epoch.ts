@@ -9,8 +9,8 @@
  * asks for the receiver's next request to it, and delivers its response to the previous one (decision 84).
  * `voterView` is as in Vote.
  */
-import { array, bytes, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
-import { VOTER_VIEW } from "../voter-view-field.js";
+import { array, bytes, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
+import { VOTER_VIEW } from "../voter-view-field.ts";
 
 const RELAYED_FRAME = { ticket: uuid("1+"), frame: bytes("1+") };
 

@@ -8,8 +8,8 @@
  *
  * `voterView` is a Holdfast extension, as in Vote.
  */
-import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
-import { VOTER_VIEW } from "../voter-view-field.js";
+import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
+import { VOTER_VIEW } from "../voter-view-field.ts";
 
 export const EndQuorumEpochRequest = message("EndQuorumEpochRequest", "0-1", "1+", {
   clusterId: string("0+", { nullable: "0+", default: null }),

@@ -5,7 +5,7 @@
  * - 1: response adds lastFetchTimestamp and lastCaughtUpTimestamp
  * - 2: response adds errorMessage, replicaDirectoryId and nodes
  */
-import { array, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.ts";
 
 export const DescribeQuorumRequest = message("DescribeQuorumRequest", "0-2", "0+", {
   topics: array("0+").of({

@@ -7,7 +7,7 @@
  * `successors` is a Holdfast extension. With it, a leader whose disk is nearly full names the
  * follower that should take over. Apache Kafka ignores unknown tags.
  */
-import { array, int8, int16, int32, int64, message, uuid, type Value } from "../schema.js";
+import { array, int8, int16, int32, int64, message, uuid, type Value } from "../schema.ts";
 
 export const AlterPartitionRequest = message("AlterPartitionRequest", "2-3", "0+", {
   brokerId: int32("0+"),

@@ -5,7 +5,7 @@
  * - 1: request adds upgradeType and validateOnly; drops allowDowngrade
  * - 2: response drops results
  */
-import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const UpdateFeaturesRequest = message("UpdateFeaturesRequest", "0-2", "0+", {
   timeoutMs: int32("0+", { default: 60000 }),

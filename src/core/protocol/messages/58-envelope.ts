@@ -3,7 +3,7 @@
  *
  * The fields with tags from 10,000 are Holdfast extensions. Apache Kafka ignores unknown tags.
  */
-import { bytes, int16, int32, int64, message, struct, uuid, type Value } from "../schema.js";
+import { bytes, int16, int32, int64, message, struct, uuid, type Value } from "../schema.ts";
 
 export const EnvelopeRequest = message("EnvelopeRequest", "0", "0+", {
   requestData: bytes("0+"),

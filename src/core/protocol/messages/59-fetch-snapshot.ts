@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: request adds replicaDirectoryId (tagged); response adds nodeEndpoints (tagged)
  */
-import { array, int16, int32, int64, message, records, string, struct, uint16, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, records, string, struct, uint16, uuid, type Value } from "../schema.ts";
 
 export const FetchSnapshotRequest = message("FetchSnapshotRequest", "0-1", "0+", {
   clusterId: string("0+", { nullable: "0+", default: null, tag: 0 }),

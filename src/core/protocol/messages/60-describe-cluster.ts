@@ -5,8 +5,8 @@
  * - 1: request and response add endpointType
  * - 2: request adds includeFencedBrokers; response adds isFenced
  */
-import { OWN_REQUEST_FIELDS, OWN_RESPONSE_FIELDS } from "../describe-cluster-fields.js";
-import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { OWN_REQUEST_FIELDS, OWN_RESPONSE_FIELDS } from "../describe-cluster-fields.ts";
+import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const DescribeClusterRequest = message("DescribeClusterRequest", "0-2", "0+", {
   includeClusterAuthorizedOperations: bool("0+"),

@@ -1,5 +1,5 @@
 /** DescribeProducers (key 61): returns the active producers of partitions. */
-import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const DescribeProducersRequest = message("DescribeProducersRequest", "0", "0+", {
   topics: array("0+").of({

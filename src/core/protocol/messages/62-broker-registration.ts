@@ -7,7 +7,7 @@
  * - 3: request adds previousBrokerEpoch
  * - 4: features whose lowest level is 0 may be declared
  */
-import { array, bool, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.ts";
 
 export const BrokerRegistrationRequest = message("BrokerRegistrationRequest", "0-4", "0+", {
   brokerId: int32("0+"),

@@ -19,7 +19,7 @@
  *   brokers, and the last committed offset of the metadata log
  * - `quorumTimeMs`: the median of the voters' clocks, or the later of two
  */
-import { array, bool, int8, int16, int32, int64, message, struct, uuid, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, int64, message, struct, uuid, type Value } from "../schema.ts";
 
 const RETENTION_DEFAULTS = {
   delete: bool("0+"),

@@ -1,5 +1,5 @@
 /** UnregisterBroker (key 64): removes a broker's registration. */
-import { int16, int32, message, string, type Value } from "../schema.js";
+import { int16, int32, message, string, type Value } from "../schema.ts";
 
 export const UnregisterBrokerRequest = message("UnregisterBrokerRequest", "0", "0+", {
   brokerId: int32("0+"),

@@ -1,5 +1,5 @@
 /** DescribeTransactions (key 65): returns the state of transactional ids. */
-import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const DescribeTransactionsRequest = message("DescribeTransactionsRequest", "0", "0+", {
   transactionalIds: array("0+").of("string"),

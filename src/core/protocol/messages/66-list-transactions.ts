@@ -5,7 +5,7 @@
  * - 1: request adds durationFilter
  * - 2: request adds transactionalIdPattern
  */
-import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const ListTransactionsRequest = message("ListTransactionsRequest", "0-2", "0+", {
   stateFilters: array("0+").of("string"),

@@ -1,5 +1,5 @@
 /** AllocateProducerIds (key 67): allocates a block of producer ids to a broker. */
-import { int16, int32, int64, message, type Value } from "../schema.js";
+import { int16, int32, int64, message, type Value } from "../schema.ts";
 
 export const AllocateProducerIdsRequest = message("AllocateProducerIdsRequest", "0", "0+", {
   brokerId: int32("0+"),

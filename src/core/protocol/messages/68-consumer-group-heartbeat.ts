@@ -5,7 +5,7 @@
  * - 0: first version
  * - 1: request adds subscribedTopicRegex
  */
-import { array, int16, int32, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
 export const ConsumerGroupHeartbeatRequest = message("ConsumerGroupHeartbeatRequest", "0-1", "0+", {
   groupId: string("0+"),

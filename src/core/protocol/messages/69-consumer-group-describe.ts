@@ -17,7 +17,7 @@ import {
   struct,
   uuid,
   type Value,
-} from "../schema.js";
+} from "../schema.ts";
 
 export const ConsumerGroupDescribeRequest = message("ConsumerGroupDescribeRequest", "0-1", "0+", {
   groupIds: array("0+").of("string"),

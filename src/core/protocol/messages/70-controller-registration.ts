@@ -2,7 +2,7 @@
  * ControllerRegistration (key 70): registers a controller's endpoints and features with the active
  * controller.
  */
-import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.ts";
 
 export const ControllerRegistrationRequest = message("ControllerRegistrationRequest", "0", "0+", {
   controllerId: int32("0+"),

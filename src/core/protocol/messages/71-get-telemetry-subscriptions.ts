@@ -2,7 +2,7 @@
  * GetTelemetrySubscriptions (key 71): returns the client metrics that the cluster subscribes to
  * (KIP-714).
  */
-import { array, bool, int16, int32, message, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, uuid, type Value } from "../schema.ts";
 
 export const GetTelemetrySubscriptionsRequest = message("GetTelemetrySubscriptionsRequest", "0", "0+", {
   clientInstanceId: uuid("0+"),

@@ -1,5 +1,5 @@
 /** PushTelemetry (key 72): sends client metrics to a broker. */
-import { bool, bytes, int8, int16, int32, message, uuid, type Value } from "../schema.js";
+import { bool, bytes, int8, int16, int32, message, uuid, type Value } from "../schema.ts";
 
 export const PushTelemetryRequest = message("PushTelemetryRequest", "0", "0+", {
   clientInstanceId: uuid("0+"),

@@ -2,7 +2,7 @@
  * AssignReplicasToDirs (key 73): reports the log directories of a broker's replicas to the
  * controller (KIP-858).
  */
-import { array, int16, int32, int64, message, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, uuid, type Value } from "../schema.ts";
 
 export const AssignReplicasToDirsRequest = message("AssignReplicasToDirsRequest", "0", "0+", {
   brokerId: int32("0+"),

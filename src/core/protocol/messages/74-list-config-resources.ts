@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: request adds resourceTypes; response adds resourceType
  */
-import { array, int8, int16, int32, message, string, type Value } from "../schema.js";
+import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
 export const ListConfigResourcesRequest = message("ListConfigResourcesRequest", "0-1", "0+", {
   resourceTypes: array("1+").of("int8"),

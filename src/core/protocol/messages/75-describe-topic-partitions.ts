@@ -2,7 +2,7 @@
  * DescribeTopicPartitions (key 75): describes topics page by page, with their eligible leader
  * replicas (KIP-966).
  */
-import { array, bool, int16, int32, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
 export const DescribeTopicPartitionsRequest = message("DescribeTopicPartitionsRequest", "0", "0+", {
   topics: array("0+").of({

@@ -2,7 +2,7 @@
  * ShareGroupHeartbeat (key 76): joins a share group, keeps the membership alive, and returns the
  * assignment (KIP-932).
  */
-import { array, int16, int32, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
 export const ShareGroupHeartbeatRequest = message("ShareGroupHeartbeatRequest", "1", "0+", {
   groupId: string("0+"),

@@ -1,5 +1,5 @@
 /** ShareGroupDescribe (key 77): returns the state and members of share groups. */
-import { array, bool, int16, int32, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
 export const ShareGroupDescribeRequest = message("ShareGroupDescribeRequest", "1", "0+", {
   groupIds: array("0+").of("string"),

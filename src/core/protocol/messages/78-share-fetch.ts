@@ -18,7 +18,7 @@ import {
   struct,
   uuid,
   type Value,
-} from "../schema.js";
+} from "../schema.ts";
 
 export const ShareFetchRequest = message("ShareFetchRequest", "1-2", "0+", {
   groupId: string("0+", { nullable: "0+", default: null }),

@@ -4,7 +4,7 @@
  * - 1: first stable version
  * - 2: request adds isRenewAck; response adds acquisitionLockTimeoutMs
  */
-import { array, bool, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.ts";
 
 export const ShareAcknowledgeRequest = message("ShareAcknowledgeRequest", "1-2", "0+", {
   groupId: string("0+", { nullable: "0+", default: null }),

@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: request adds ackWhenCommitted
  */
-import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.ts";
 
 export const AddRaftVoterRequest = message("AddRaftVoterRequest", "0-1", "0+", {
   clusterId: string("0+", { nullable: "0+" }),

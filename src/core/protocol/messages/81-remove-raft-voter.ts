@@ -1,5 +1,5 @@
 /** RemoveRaftVoter (key 81): removes a voter from the metadata quorum. */
-import { int16, int32, message, string, uuid, type Value } from "../schema.js";
+import { int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const RemoveRaftVoterRequest = message("RemoveRaftVoterRequest", "0", "0+", {
   clusterId: string("0+", { nullable: "0+" }),

@@ -2,7 +2,7 @@
  * UpdateRaftVoter (key 82): reports a voter's endpoints and supported kraft.version range to the
  * raft leader.
  */
-import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
 
 export const UpdateRaftVoterRequest = message("UpdateRaftVoterRequest", "0", "0+", {
   clusterId: string("0+", { nullable: "0+" }),

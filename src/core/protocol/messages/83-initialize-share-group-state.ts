@@ -1,5 +1,5 @@
 /** InitializeShareGroupState (key 83): initializes the state of share partitions. */
-import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const InitializeShareGroupStateRequest = message("InitializeShareGroupStateRequest", "0", "0+", {
   groupId: string("0+"),

@@ -1,5 +1,5 @@
 /** ReadShareGroupState (key 84): reads the state of share partitions. */
-import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const ReadShareGroupStateRequest = message("ReadShareGroupStateRequest", "0", "0+", {
   groupId: string("0+"),

@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: request adds deliveryCompleteCount
  */
-import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const WriteShareGroupStateRequest = message("WriteShareGroupStateRequest", "0-1", "0+", {
   groupId: string("0+"),

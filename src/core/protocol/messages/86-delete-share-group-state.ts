@@ -1,5 +1,5 @@
 /** DeleteShareGroupState (key 86): deletes the state of share partitions. */
-import { array, int16, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const DeleteShareGroupStateRequest = message("DeleteShareGroupStateRequest", "0", "0+", {
   groupId: string("0+"),

@@ -5,7 +5,7 @@
  * - 0: first version
  * - 1: response adds deliveryCompleteCount
  */
-import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const ReadShareGroupStateSummaryRequest = message("ReadShareGroupStateSummaryRequest", "0-1", "0+", {
   groupId: string("0+"),

@@ -6,7 +6,7 @@
  * - 1: clients send task offsets; in the response, acceptableRecoveryLagOffsets replaces
  *   acceptableRecoveryLag; response adds topologyDescriptionRequired (KIP-1331)
  */
-import { array, bool, int8, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.ts";
 
 const keyValue = {
   key: string("0+"),

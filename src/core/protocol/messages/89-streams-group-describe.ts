@@ -4,8 +4,8 @@
  * - 0: first version
  * - 1: adds the topology's description (KIP-1331) and assignorName (KIP-1357)
  */
-import { array, bool, int8, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.js";
-import { topologyDescription } from "./93-streams-group-topology-description-update.js";
+import { array, bool, int8, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.ts";
+import { topologyDescription } from "./93-streams-group-topology-description-update.ts";
 
 export const StreamsGroupDescribeRequest = message("StreamsGroupDescribeRequest", "0-1", "0+", {
   groupIds: array("0+").of("string"),

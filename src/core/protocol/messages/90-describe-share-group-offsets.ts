@@ -7,7 +7,7 @@
  * `includeInFlight` and `inFlight` are Holdfast extensions. They report the locks, which only a
  * partition's leader knows. Apache Kafka ignores unknown tags.
  */
-import { array, bool, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const DescribeShareGroupOffsetsRequest = message("DescribeShareGroupOffsetsRequest", "0-1", "0+", {
   groups: array("0+").of({

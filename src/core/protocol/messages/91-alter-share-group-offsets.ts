@@ -1,5 +1,5 @@
 /** AlterShareGroupOffsets (key 91): changes a share group's start offsets. */
-import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const AlterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequest", "0", "0+", {
   groupId: string("0+"),

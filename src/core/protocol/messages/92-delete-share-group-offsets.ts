@@ -1,5 +1,5 @@
 /** DeleteShareGroupOffsets (key 92): deletes a share group's start offsets. */
-import { array, int16, int32, message, string, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
 export const DeleteShareGroupOffsetsRequest = message("DeleteShareGroupOffsetsRequest", "0", "0+", {
   groupId: string("0+"),

@@ -2,7 +2,7 @@
  * StreamsGroupTopologyDescriptionUpdate (key 93): passes the description of a streams group's
  * topology to a plugin of the broker (KIP-1331).
  */
-import { array, int8, int16, int32, message, string, struct, type Value } from "../schema.js";
+import { array, int8, int16, int32, message, string, struct, type Value } from "../schema.ts";
 
 /** Returns the fields of a topology's description in a message that has them in these versions. */
 export function topologyDescription(versions: "0+" | "1+") {

@@ -1,5 +1,5 @@
 /** UnregisterController (key 94): removes a controller's registration. */
-import { int16, int32, message, string, type Value } from "../schema.js";
+import { int16, int32, message, string, type Value } from "../schema.ts";
 
 export const UnregisterControllerRequest = message("UnregisterControllerRequest", "0", "0+", {
   controllerId: int32("0+"),

@@ -7,7 +7,7 @@
  * - 3: adds logDirs (tagged)
  * - 4: adds cordonedLogDirs (tagged)
  */
-import { array, bool, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.ts";
 
 export const RegisterBrokerRecord = message("RegisterBrokerRecord", "0-4", "0+", {
   brokerId: int32("0+"),

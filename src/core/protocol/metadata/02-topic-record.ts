@@ -1,5 +1,5 @@
 /** Metadata record 2: a topic was created. */
-import { message, string, uuid, type Value } from "../schema.js";
+import { message, string, uuid, type Value } from "../schema.ts";
 
 export const TopicRecord = message("TopicRecord", "0", "0+", {
   name: string("0+"),

@@ -5,7 +5,7 @@
  * - 1: adds directories (tagged)
  * - 2: adds eligibleLeaderReplicas (tagged) and lastKnownElr (tagged)
  */
-import { array, int8, int32, message, uuid, type Value } from "../schema.js";
+import { array, int8, int32, message, uuid, type Value } from "../schema.ts";
 
 export const PartitionChangeRecord = message("PartitionChangeRecord", "0-2", "0+", {
   partitionId: int32("0+", { default: -1 }),

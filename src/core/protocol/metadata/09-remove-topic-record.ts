@@ -1,5 +1,5 @@
 /** Metadata record 9: a topic was deleted. */
-import { message, uuid, type Value } from "../schema.js";
+import { message, uuid, type Value } from "../schema.ts";
 
 export const RemoveTopicRecord = message("RemoveTopicRecord", "0", "0+", {
   topicId: uuid("0+"),

@@ -1,5 +1,5 @@
 /** Metadata record 10: a delegation token was created or changed. */
-import { array, int64, message, string, type Value } from "../schema.js";
+import { array, int64, message, string, type Value } from "../schema.ts";
 
 export const DelegationTokenRecord = message("DelegationTokenRecord", "0", "0+", {
   owner: string("0+"),

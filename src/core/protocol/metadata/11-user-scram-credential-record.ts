@@ -1,5 +1,5 @@
 /** Metadata record 11: a SCRAM credential was set. */
-import { bytes, int8, int32, message, string, type Value } from "../schema.js";
+import { bytes, int8, int32, message, string, type Value } from "../schema.ts";
 
 export const UserScramCredentialRecord = message("UserScramCredentialRecord", "0", "0+", {
   name: string("0+"),

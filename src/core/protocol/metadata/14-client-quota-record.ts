@@ -1,5 +1,5 @@
 /** Metadata record 14: a client quota was set or removed. */
-import { array, bool, float64, message, string, type Value } from "../schema.js";
+import { array, bool, float64, message, string, type Value } from "../schema.ts";
 
 export const ClientQuotaRecord = message("ClientQuotaRecord", "0", "0+", {
   entity: array("0+").of({

@@ -1,5 +1,5 @@
 /** Metadata record 15: a block of producer ids was allocated. */
-import { int32, int64, message, type Value } from "../schema.js";
+import { int32, int64, message, type Value } from "../schema.ts";
 
 export const ProducerIdsRecord = message("ProducerIdsRecord", "0", "0+", {
   brokerId: int32("0+"),

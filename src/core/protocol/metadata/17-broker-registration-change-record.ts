@@ -7,7 +7,7 @@
  * - 2: adds logDirs (tagged)
  * - 3: adds cordonedLogDirs (tagged)
  */
-import { array, int8, int32, int64, message, type Value } from "../schema.js";
+import { array, int8, int32, int64, message, type Value } from "../schema.ts";
 
 export const BrokerRegistrationChangeRecord = message("BrokerRegistrationChangeRecord", "0-3", "0+", {
   brokerId: int32("0+"),

@@ -1,5 +1,5 @@
 /** Metadata record 18: an access control entry was added. */
-import { int8, message, string, uuid, type Value } from "../schema.js";
+import { int8, message, string, uuid, type Value } from "../schema.ts";
 
 export const AccessControlEntryRecord = message("AccessControlEntryRecord", "0", "0+", {
   id: uuid("0+"),

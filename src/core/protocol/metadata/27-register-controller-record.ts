@@ -1,5 +1,5 @@
 /** Metadata record 27: a controller registered. */
-import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.ts";
 
 export const RegisterControllerRecord = message("RegisterControllerRecord", "0", "0+", {
   controllerId: int32("0+"),

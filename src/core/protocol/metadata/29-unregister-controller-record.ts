@@ -1,5 +1,5 @@
 /** UnregisterControllerRecord (type 29): removes a controller's registration. */
-import { int32, message, type Value } from "../schema.js";
+import { int32, message, type Value } from "../schema.ts";
 
 export const UnregisterControllerRecord = message("UnregisterControllerRecord", "0", "0+", {
   controllerId: int32("0+"),

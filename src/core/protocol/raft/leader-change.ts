@@ -4,7 +4,7 @@
  * - 0: first version
  * - 1: adds voterDirectoryId
  */
-import { array, int16, int32, message, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, uuid, type Value } from "../schema.ts";
 
 const voter = {
   voterId: int32("0+"),

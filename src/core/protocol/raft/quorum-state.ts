@@ -5,7 +5,7 @@
  * - 0: first version
  * - 1: adds votedDirectoryId; drops clusterId, appliedOffset and currentVoters
  */
-import { array, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const QuorumStateData = message("QuorumStateData", "0-1", "0+", {
   clusterId: string("0"),

@@ -1,5 +1,5 @@
 /** The first record of a metadata snapshot. */
-import { int16, int64, message, type Value } from "../schema.js";
+import { int16, int64, message, type Value } from "../schema.ts";
 
 export const SnapshotHeaderRecord = message("SnapshotHeaderRecord", "0", "0+", {
   version: int16("0+"),

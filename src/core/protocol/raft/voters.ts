@@ -1,5 +1,5 @@
 /** The control record that lists the voters (KIP-853). */
-import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
+import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
 
 export const VotersRecord = message("VotersRecord", "0", "0+", {
   version: int16("0+"),

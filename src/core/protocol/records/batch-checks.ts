@@ -1,5 +1,5 @@
-import type { Compression, Digest } from "../../ports/index.js";
-import { BatchValidator, type CheckedBatch, type ValidationRules } from "./validate.js";
+import type { Compression, Digest } from "../../ports/index.ts";
+import { BatchValidator, type CheckedBatch, type ValidationRules } from "./validate.ts";
 
 /** Settings for validating a client's batch. */
 export interface CheckSettings {

@@ -1,5 +1,5 @@
-import { BATCH_HEADER_BYTES, batchBytes, codecOf, magic, recordCount } from "./batch.js";
-import { decompressedBytes } from "./content-size.js";
+import { BATCH_HEADER_BYTES, batchBytes, codecOf, magic, recordCount } from "./batch.ts";
+import { decompressedBytes } from "./content-size.ts";
 
 /**
  * Limits on the work done in one turn of the event loop: bytes, records, and decompressed bytes per

@@ -7,8 +7,8 @@ import {
   writeInt16,
   writeInt32,
   writeInt64,
-} from "../../base/bytes.js";
-import type { Digest } from "../../ports/index.js";
+} from "../../base/bytes.ts";
+import type { Digest } from "../../ports/index.ts";
 
 /**
  * The functions below read and write the header of a record batch (magic 2) that starts at `at`.

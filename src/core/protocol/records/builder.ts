@@ -1,6 +1,6 @@
-import { assert } from "../../base/assert.js";
-import { writeInt16, writeInt32, writeInt64 } from "../../base/bytes.js";
-import type { CodecId, Compression, Digest } from "../../ports/index.js";
+import { assert } from "../../base/assert.ts";
+import { writeInt16, writeInt32, writeInt64 } from "../../base/bytes.ts";
+import type { CodecId, Compression, Digest } from "../../ports/index.ts";
 import {
   BATCH_HEADER_BYTES,
   CONTROL_FLAG,
@@ -8,9 +8,9 @@ import {
   LOG_APPEND_TIME_FLAG,
   LOG_OVERHEAD_BYTES,
   TRANSACTIONAL_FLAG,
-} from "./batch.js";
-import { compressRecords } from "./compression.js";
-import { varintSize, varlongSize, writeVarint, writeVarlong } from "./varint.js";
+} from "./batch.ts";
+import { compressRecords } from "./compression.ts";
+import { varintSize, varlongSize, writeVarint, writeVarlong } from "./varint.ts";
 
 export interface RecordInput {
   key: Uint8Array | null;

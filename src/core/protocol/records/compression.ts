@@ -1,5 +1,5 @@
-import { concatBytes, readInt32, writeInt32 } from "../../base/bytes.js";
-import { type CodecId, type Compression, CompressionError } from "../../ports/index.js";
+import { concatBytes, readInt32, writeInt32 } from "../../base/bytes.ts";
+import { type CodecId, type Compression, CompressionError } from "../../ports/index.ts";
 
 export const CODEC_NAMES = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 

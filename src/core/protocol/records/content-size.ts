@@ -1,6 +1,6 @@
-import { readInt32 } from "../../base/bytes.js";
-import { CompressionError } from "../../ports/index.js";
-import { hasJavaFraming } from "./compression.js";
+import { readInt32 } from "../../base/bytes.ts";
+import { CompressionError } from "../../ports/index.ts";
+import { hasJavaFraming } from "./compression.ts";
 
 // These functions compute the decompressed size of compressed data without decompressing it.
 

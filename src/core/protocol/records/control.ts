@@ -1,7 +1,7 @@
-import { readInt16, readInt32, writeInt16, writeInt32 } from "../../base/bytes.js";
-import type { Compression, Digest } from "../../ports/index.js";
-import { buildBatch } from "./builder.js";
-import type { RecordCursor } from "./cursor.js";
+import { readInt16, readInt32, writeInt16, writeInt32 } from "../../base/bytes.ts";
+import type { Compression, Digest } from "../../ports/index.ts";
+import { buildBatch } from "./builder.ts";
+import type { RecordCursor } from "./cursor.ts";
 
 /** Types of control records (Kafka's ControlRecordType). */
 export const ControlType = {

@@ -1,8 +1,8 @@
-import { readBigInt64, readInt64 } from "../../base/bytes.js";
-import { type Compression, CompressionError } from "../../ports/index.js";
-import { BATCH_HEADER_BYTES, batchBytes, codecOf, isLogAppendTime, recordCount } from "./batch.js";
-import { DECOMPRESSED_MAX_CONFIG, decompressRecords, MAX_DECOMPRESSED_BYTES } from "./compression.js";
-import { type ExactInt64, readBigVarlong, skipVarint } from "./varint.js";
+import { readBigInt64, readInt64 } from "../../base/bytes.ts";
+import { type Compression, CompressionError } from "../../ports/index.ts";
+import { BATCH_HEADER_BYTES, batchBytes, codecOf, isLogAppendTime, recordCount } from "./batch.ts";
+import { DECOMPRESSED_MAX_CONFIG, decompressRecords, MAX_DECOMPRESSED_BYTES } from "./compression.ts";
+import { type ExactInt64, readBigVarlong, skipVarint } from "./varint.ts";
 
 /**
  * Reads the records of a batch without creating an object for each one. Reuse the same cursor for

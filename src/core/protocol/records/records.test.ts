@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { writeInt32, writeInt64 } from "../../base/bytes.js";
-import { crc32c, crc32cUpdate } from "../../base/crc32c.js";
-import { type CodecId, type Compression, CompressionError } from "../../ports/index.js";
-import { ErrorCode } from "../errors.js";
-import * as batch from "./batch.js";
-import { type BatchOptions, buildBatch, type RecordInput } from "./builder.js";
-import { compressRecords, decompressRecords } from "./compression.js";
-import { buildEndTransactionMarker, ControlType, parseControlType } from "./control.js";
-import { RecordCursor } from "./cursor.js";
-import { BatchValidator, type ValidationRules } from "./validate.js";
+import { writeInt32, writeInt64 } from "../../base/bytes.ts";
+import { crc32c, crc32cUpdate } from "../../base/crc32c.ts";
+import { type CodecId, type Compression, CompressionError } from "../../ports/index.ts";
+import { ErrorCode } from "../errors.ts";
+import * as batch from "./batch.ts";
+import { type BatchOptions, buildBatch, type RecordInput } from "./builder.ts";
+import { compressRecords, decompressRecords } from "./compression.ts";
+import { buildEndTransactionMarker, ControlType, parseControlType } from "./control.ts";
+import { RecordCursor } from "./cursor.ts";
+import { BatchValidator, type ValidationRules } from "./validate.ts";
 
 /**
  * A `Compression` that supports gzip. For snappy, it only prepends a marker, which is enough to

@@ -1,6 +1,6 @@
-import { isSafeInt64, readInt32, writeInt32 } from "../../base/bytes.js";
-import type { CodecId, Compression, Digest } from "../../ports/index.js";
-import { ErrorCode } from "../errors.js";
+import { isSafeInt64, readInt32, writeInt32 } from "../../base/bytes.ts";
+import type { CodecId, Compression, Digest } from "../../ports/index.ts";
+import { ErrorCode } from "../errors.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -22,10 +22,10 @@ import {
   setBaseOffset,
   setMaxTimestamp,
   setPartitionLeaderEpoch,
-} from "./batch.js";
-import { compressRecords } from "./compression.js";
-import { RecordCursor } from "./cursor.js";
-import { skipVarint, varintSize, writeVarint } from "./varint.js";
+} from "./batch.ts";
+import { compressRecords } from "./compression.ts";
+import { RecordCursor } from "./cursor.ts";
+import { skipVarint, varintSize, writeVarint } from "./varint.ts";
 
 /** The reason why a record is invalid. One invalid record causes the whole batch to be rejected. */
 export interface RecordError {

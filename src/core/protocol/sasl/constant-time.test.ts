@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { textBytes } from "../text.js";
-import { constantTimeEquals } from "./constant-time.js";
+import { textBytes } from "../text.ts";
+import { constantTimeEquals } from "./constant-time.ts";
 
 test("secrets are equal only if their lengths and all their bytes match", () => {
   const isSame = (a: string, b: string): boolean => constantTimeEquals(textBytes(a), textBytes(b));

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import type { TokenValidator } from "../../ports/index.js";
-import { readText, textBytes } from "../text.js";
-import { SaslFailure } from "./exchange.js";
-import { OAuthBearerClient, OAuthBearerServer } from "./oauth-bearer.js";
+import { SeededRandom } from "../../base/random.ts";
+import type { TokenValidator } from "../../ports/index.ts";
+import { readText, textBytes } from "../text.ts";
+import { SaslFailure } from "./exchange.ts";
+import { OAuthBearerClient, OAuthBearerServer } from "./oauth-bearer.ts";
 
 const VALIDATOR: TokenValidator = {
   validate: (token, done) => done(token === "canary" ? { user: "a,b", expiresInMs: 5 } : { problem: "it is wrong" }),

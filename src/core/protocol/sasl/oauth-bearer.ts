@@ -1,9 +1,9 @@
 // SASL/OAUTHBEARER (RFC 7628).
 
-import type { TokenRetriever, TokenValidator, TokenVerdict } from "../../ports/index.js";
-import { readText, textBytes } from "../text.js";
-import { type SaslClient, SaslFailure, type SaslServer, type SendToken } from "./exchange.js";
-import { unescapeName } from "./scram-server.js";
+import type { TokenRetriever, TokenValidator, TokenVerdict } from "../../ports/index.ts";
+import { readText, textBytes } from "../text.ts";
+import { type SaslClient, SaslFailure, type SaslServer, type SendToken } from "./exchange.ts";
+import { unescapeName } from "./scram-server.ts";
 
 const SEPARATOR = "\x01";
 const HEADER = /^n,(?:a=([^,]+))?,$/;

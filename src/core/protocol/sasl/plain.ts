@@ -1,7 +1,7 @@
-import { readText, textBytes } from "../text.js";
-import { constantTimeEquals } from "./constant-time.js";
-import { type SaslClient, SaslFailure, type SaslServer, type SendToken } from "./exchange.js";
-import type { Login } from "./scram-client.js";
+import { readText, textBytes } from "../text.ts";
+import { constantTimeEquals } from "./constant-time.ts";
+import { type SaslClient, SaslFailure, type SaslServer, type SendToken } from "./exchange.ts";
+import type { Login } from "./scram-client.ts";
 
 const EMPTY = new Uint8Array(0);
 

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NodeSecrets } from "../../../runtime/process/secrets.js";
-import { fromBase64, toBase64 } from "../../base/base64.js";
-import { SeededRandom } from "../../base/random.js";
-import { textBytes } from "../text.js";
-import type { SaslClient, SaslServer } from "./exchange.js";
-import { PlainClient, PlainServer } from "./plain.js";
-import { SaltedPasswords, ScramClient } from "./scram-client.js";
-import { deriveClientKey, deriveScramKeys, SCRAM_MECHANISMS, type ScramMechanism } from "./scram-mechanisms.js";
-import { type ScramCredential, ScramServer } from "./scram-server.js";
+import { NodeSecrets } from "../../../runtime/process/secrets.ts";
+import { fromBase64, toBase64 } from "../../base/base64.ts";
+import { SeededRandom } from "../../base/random.ts";
+import { textBytes } from "../text.ts";
+import type { SaslClient, SaslServer } from "./exchange.ts";
+import { PlainClient, PlainServer } from "./plain.ts";
+import { SaltedPasswords, ScramClient } from "./scram-client.ts";
+import { deriveClientKey, deriveScramKeys, SCRAM_MECHANISMS, type ScramMechanism } from "./scram-mechanisms.ts";
+import { type ScramCredential, ScramServer } from "./scram-server.ts";
 
 const secrets = new NodeSecrets();
 const ports = { secrets, random: new SeededRandom(1) };

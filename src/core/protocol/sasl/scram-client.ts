@@ -1,9 +1,9 @@
-import { fromBase64, toBase64 } from "../../base/base64.js";
-import type { Ports } from "../../ports/index.js";
-import { readText, textBytes } from "../text.js";
-import { constantTimeEquals } from "./constant-time.js";
-import { type SaslClient, SaslFailure, type SendToken } from "./exchange.js";
-import { deriveClientKey, deriveScramKeys, MIN_ITERATIONS, type ScramMechanism } from "./scram-mechanisms.js";
+import { fromBase64, toBase64 } from "../../base/base64.ts";
+import type { Ports } from "../../ports/index.ts";
+import { readText, textBytes } from "../text.ts";
+import { constantTimeEquals } from "./constant-time.ts";
+import { type SaslClient, SaslFailure, type SendToken } from "./exchange.ts";
+import { deriveClientKey, deriveScramKeys, MIN_ITERATIONS, type ScramMechanism } from "./scram-mechanisms.ts";
 
 const SERVER_FIRST = /^r=([\x21-\x2b\x2d-\x7e]+),s=([^,]+),i=(\d{1,9})$/;
 const NONCE_BYTES = 24;

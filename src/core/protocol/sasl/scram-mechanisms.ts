@@ -1,5 +1,5 @@
-import type { HashName, Secrets } from "../../ports/index.js";
-import { textBytes } from "../text.js";
+import type { HashName, Secrets } from "../../ports/index.ts";
+import { textBytes } from "../text.ts";
 
 /** A SCRAM mechanism (RFC 5802, RFC 7677). */
 export interface ScramMechanism {

@@ -1,9 +1,9 @@
-import { fromBase64, toBase64 } from "../../base/base64.js";
-import type { Ports } from "../../ports/index.js";
-import { readText, textBytes } from "../text.js";
-import { constantTimeEquals } from "./constant-time.js";
-import { SaslFailure, type SaslServer } from "./exchange.js";
-import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "./scram-mechanisms.js";
+import { fromBase64, toBase64 } from "../../base/base64.ts";
+import type { Ports } from "../../ports/index.ts";
+import { readText, textBytes } from "../text.ts";
+import { constantTimeEquals } from "./constant-time.ts";
+import { SaslFailure, type SaslServer } from "./exchange.ts";
+import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "./scram-mechanisms.ts";
 
 export interface ScramCredential extends ScramKeys {
   readonly salt: Uint8Array;

@@ -1,5 +1,5 @@
 /** Record type 0: the whole state of a share partition. */
-import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const ShareSnapshotKey = message("ShareSnapshotKey", "0", "none", {
   groupId: string("0"),

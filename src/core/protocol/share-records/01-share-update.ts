@@ -1,5 +1,5 @@
 /** Record type 1: changes to a share partition's state since its snapshot. */
-import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
+import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
 export const ShareUpdateKey = message("ShareUpdateKey", "0", "none", {
   groupId: string("0"),

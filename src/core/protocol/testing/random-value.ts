@@ -1,7 +1,7 @@
-import type { SeededRandom } from "../../base/random.js";
-import { randomUuid } from "../../base/uuid.js";
-import { defaultValue } from "../layout.js";
-import { type Field, type Fields, hasVersion, INT64_MAX, type Primitive, type Schema } from "../schema.js";
+import type { SeededRandom } from "../../base/random.ts";
+import { randomUuid } from "../../base/uuid.ts";
+import { defaultValue } from "../layout.ts";
+import { type Field, type Fields, hasVersion, INT64_MAX, type Primitive, type Schema } from "../schema.ts";
 
 /**
  * Returns a random message that can be encoded in this version. All fields are set. A field that

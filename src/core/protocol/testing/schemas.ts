@@ -1,23 +1,23 @@
-import { type Api, Apis } from "../apis.js";
-import { ConsumerProtocolAssignment } from "../consumer-protocol/assignment.js";
-import { ConsumerProtocolSubscription } from "../consumer-protocol/subscription.js";
-import { ControlRecordTypeSchema } from "../control/control-record-type.js";
-import { EndTxnMarker } from "../control/end-txn-marker.js";
-import type { CoordinatorRecordType } from "../coordinator-record.js";
-import { DefaultPrincipalData } from "../envelope/default-principal-data.js";
-import { GroupRecords } from "../group-records.js";
-import { RequestHeader } from "../header/request-header.js";
-import { ResponseHeader } from "../header/response-header.js";
-import { METADATA_RECORD_KINDS, metadataRecordSchema } from "../metadata-records.js";
-import { KRaftVersionRecord } from "../raft/kraft-version.js";
-import { LeaderChangeMessage } from "../raft/leader-change.js";
-import { QuorumStateData } from "../raft/quorum-state.js";
-import { SnapshotFooterRecord } from "../raft/snapshot-footer.js";
-import { SnapshotHeaderRecord } from "../raft/snapshot-header.js";
-import { VotersRecord } from "../raft/voters.js";
-import type { Schema } from "../schema.js";
-import { ShareRecords } from "../share-records.js";
-import { TransactionRecords } from "../transaction-records.js";
+import { type Api, Apis } from "../apis.ts";
+import { ConsumerProtocolAssignment } from "../consumer-protocol/assignment.ts";
+import { ConsumerProtocolSubscription } from "../consumer-protocol/subscription.ts";
+import { ControlRecordTypeSchema } from "../control/control-record-type.ts";
+import { EndTxnMarker } from "../control/end-txn-marker.ts";
+import type { CoordinatorRecordType } from "../coordinator-record.ts";
+import { DefaultPrincipalData } from "../envelope/default-principal-data.ts";
+import { GroupRecords } from "../group-records.ts";
+import { RequestHeader } from "../header/request-header.ts";
+import { ResponseHeader } from "../header/response-header.ts";
+import { METADATA_RECORD_KINDS, metadataRecordSchema } from "../metadata-records.ts";
+import { KRaftVersionRecord } from "../raft/kraft-version.ts";
+import { LeaderChangeMessage } from "../raft/leader-change.ts";
+import { QuorumStateData } from "../raft/quorum-state.ts";
+import { SnapshotFooterRecord } from "../raft/snapshot-footer.ts";
+import { SnapshotHeaderRecord } from "../raft/snapshot-header.ts";
+import { VotersRecord } from "../raft/voters.ts";
+import type { Schema } from "../schema.ts";
+import { ShareRecords } from "../share-records.ts";
+import { TransactionRecords } from "../transaction-records.ts";
 
 /**
  * The schemas in one of Kafka's jars, and the locations of their JSON files and generated classes

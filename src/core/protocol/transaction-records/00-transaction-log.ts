@@ -5,7 +5,7 @@
  * - 1: flexible; adds previousProducerId (tagged), nextProducerId (tagged), nextProducerEpoch
  *   (tagged) and clientTransactionVersion (tagged)
  */
-import { array, int8, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, int8, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
 export const TransactionLogKey = message("TransactionLogKey", "0", "none", {
   transactionalId: string("0"),

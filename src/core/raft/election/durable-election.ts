@@ -1,18 +1,18 @@
-import type { DiskError, NodeAddress, Ports } from "../../ports/index.js";
-import type { Api } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
-import type { Log } from "../../storage/log.js";
-import type { AwakeClock } from "../awake-clock.js";
-import type { Quorum } from "../quorum.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { RaftRequest } from "../raft-request.js";
-import type { Standing } from "../standing.js";
-import type { VoterHistory } from "../voters/voter-history.js";
-import type { RaftEndpoint } from "../voters/voter-set.js";
-import { type ElectionState, encodeQuorumState } from "./election-state.js";
-import { ElectionStore, type ElectionStoreOwner } from "./election-store.js";
+import type { DiskError, NodeAddress, Ports } from "../../ports/index.ts";
+import type { Api } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { Log } from "../../storage/log.ts";
+import type { AwakeClock } from "../awake-clock.ts";
+import type { Quorum } from "../quorum.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { RaftRequest } from "../raft-request.ts";
+import type { Standing } from "../standing.ts";
+import type { VoterHistory } from "../voters/voter-history.ts";
+import type { RaftEndpoint } from "../voters/voter-set.ts";
+import { type ElectionState, encodeQuorumState } from "./election-state.ts";
+import { ElectionStore, type ElectionStoreOwner } from "./election-store.ts";
 
 /** The part of `RaftNode` that `DurableElection` uses. */
 export interface DurableElectionOwner {

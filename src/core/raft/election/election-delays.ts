@@ -1,4 +1,4 @@
-import type { Random } from "../../ports/index.js";
+import type { Random } from "../../ports/index.ts";
 
 /**
  * Election delays, in ms. `STAGGER_MS` separates the elections of voters that noticed the same

@@ -1,18 +1,18 @@
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import type { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { METADATA_TOPIC } from "../../storage/files/file-names.js";
-import type { AwakeClock } from "../awake-clock.js";
-import { MAX_EPOCH, type Quorum } from "../quorum.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftLog } from "../raft-log.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { RaftRequest } from "../raft-request.js";
-import type { Standing } from "../standing.js";
-import type { RaftEndpoint, Voter } from "../voters/voter-set.js";
-import { isAhead } from "../voters/voter-verdict.js";
-import type { VoterViewField } from "../voters/voter-view.js";
-import type { DurableElection } from "./durable-election.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import type { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { METADATA_TOPIC } from "../../storage/files/file-names.ts";
+import type { AwakeClock } from "../awake-clock.ts";
+import { MAX_EPOCH, type Quorum } from "../quorum.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftLog } from "../raft-log.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { RaftRequest } from "../raft-request.ts";
+import type { Standing } from "../standing.ts";
+import type { RaftEndpoint, Voter } from "../voters/voter-set.ts";
+import { isAhead } from "../voters/voter-verdict.ts";
+import type { VoterViewField } from "../voters/voter-view.ts";
+import type { DurableElection } from "./durable-election.ts";
 
 /** The part of `RaftNode` that the election request handlers use. */
 export interface ElectionRequestsOwner {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
-import { decodeQuorumState, encodeQuorumState } from "./election-state.js";
+import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.ts";
+import { decodeQuorumState, encodeQuorumState } from "./election-state.ts";
 
 const DIRECTORY = "JZH3TQyVTOCWWpLhbxpxjQ";
 

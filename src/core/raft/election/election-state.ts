@@ -1,7 +1,7 @@
-import { isUuid, type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { textBytes } from "../../protocol/text.js";
-import { asciiText } from "../../storage/files/checkpoint-file.js";
-import type { ReplicaKey } from "../voters/voter-set.js";
+import { isUuid, type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import { textBytes } from "../../protocol/text.ts";
+import { asciiText } from "../../storage/files/checkpoint-file.ts";
+import type { ReplicaKey } from "../voters/voter-set.ts";
 
 /**
  * Replica state that must be on disk before the replica sends anything that depends on it (Kafka:

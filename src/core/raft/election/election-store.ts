@@ -1,12 +1,12 @@
-import type { Disk, DiskError } from "../../ports/index.js";
-import { QUORUM_STATE } from "../../storage/files/file-names.js";
+import type { Disk, DiskError } from "../../ports/index.ts";
+import { QUORUM_STATE } from "../../storage/files/file-names.ts";
 import {
   decodeQuorumState,
   type ElectionState,
   INITIAL_ELECTION_STATE,
   sameElection,
   sameVote,
-} from "./election-state.js";
+} from "./election-state.ts";
 
 /** A callback that waits until an election state is durable. */
 interface PendingCallback {

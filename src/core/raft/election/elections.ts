@@ -1,24 +1,24 @@
-import type { CallHandler, NoResponse } from "../../client/peer-link.js";
-import type { Ports } from "../../ports/index.js";
-import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
-import { METADATA_TOPIC } from "../../storage/files/file-names.js";
-import type { AwakeClock } from "../awake-clock.js";
-import type { Peer, RequestKind } from "../peers.js";
-import type { Quorum, QuorumRole } from "../quorum.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftLog } from "../raft-log.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { Standing } from "../standing.js";
-import type { Candidate } from "../states/candidate.js";
-import type { Leader } from "../states/leader.js";
-import type { Prospective } from "../states/prospective.js";
-import type { Resigned } from "../states/resigned.js";
-import type { Voter } from "../voters/voter-set.js";
-import type { VoterViewField } from "../voters/voter-view.js";
-import type { DurableElection } from "./durable-election.js";
-import { onlyPartition } from "./election-requests.js";
+import type { CallHandler, NoResponse } from "../../client/peer-link.ts";
+import type { Ports } from "../../ports/index.ts";
+import { type Api, Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { METADATA_TOPIC } from "../../storage/files/file-names.ts";
+import type { AwakeClock } from "../awake-clock.ts";
+import type { Peer, RequestKind } from "../peers.ts";
+import type { Quorum, QuorumRole } from "../quorum.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftLog } from "../raft-log.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { Standing } from "../standing.ts";
+import type { Candidate } from "../states/candidate.ts";
+import type { Leader } from "../states/leader.ts";
+import type { Prospective } from "../states/prospective.ts";
+import type { Resigned } from "../states/resigned.ts";
+import type { Voter } from "../voters/voter-set.ts";
+import type { VoterViewField } from "../voters/voter-view.ts";
+import type { DurableElection } from "./durable-election.ts";
+import { onlyPartition } from "./election-requests.ts";
 
 /** The part of `RaftNode` that `Elections` uses. */
 export interface ElectionsOwner {

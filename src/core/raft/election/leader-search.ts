@@ -1,12 +1,12 @@
-import type { HostPort } from "../../config/node-config.js";
-import { UNKNOWN_NODE } from "../../ports/index.js";
-import type { Peer } from "../peers.js";
-import type { Quorum, QuorumRole } from "../quorum.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftLog } from "../raft-log.js";
-import { isSameAddress, otherBootstrapServers, type RaftOptions } from "../raft-options.js";
-import type { Follower } from "../states/follower.js";
-import type { Voter } from "../voters/voter-set.js";
+import type { HostPort } from "../../config/node-config.ts";
+import { UNKNOWN_NODE } from "../../ports/index.ts";
+import type { Peer } from "../peers.ts";
+import type { Quorum, QuorumRole } from "../quorum.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftLog } from "../raft-log.ts";
+import { isSameAddress, otherBootstrapServers, type RaftOptions } from "../raft-options.ts";
+import type { Follower } from "../states/follower.ts";
+import type { Voter } from "../voters/voter-set.ts";
 
 /**
  * An observer sends only every 16th fetch to a silent leader. The other fetches go to nodes that

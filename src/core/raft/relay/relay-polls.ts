@@ -1,15 +1,15 @@
-import { concatBytes } from "../../base/bytes.js";
-import { type CallHandler, PeerLink } from "../../client/peer-link.js";
-import type { NodeAddress, Ports } from "../../ports/index.js";
-import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
-import { decode } from "../../protocol/codec.js";
-import { decodeRequestHeader, encodeResponse } from "../../protocol/frames.js";
-import type { RelayedFrame } from "../../protocol/messages/53-begin-quorum-epoch.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { RaftRequest } from "../raft-request.js";
-import type { Voter } from "../voters/voter-set.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { type CallHandler, PeerLink } from "../../client/peer-link.ts";
+import type { NodeAddress, Ports } from "../../ports/index.ts";
+import { type Api, Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { decode } from "../../protocol/codec.ts";
+import { decodeRequestHeader, encodeResponse } from "../../protocol/frames.ts";
+import type { RelayedFrame } from "../../protocol/messages/53-begin-quorum-epoch.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { RaftRequest } from "../raft-request.ts";
+import type { Voter } from "../voters/voter-set.ts";
 
 const LENGTH_BYTES = 4;
 const TIMEOUT_MS = 2000;

@@ -1,6 +1,6 @@
-import { concatBytes } from "../../base/bytes.js";
-import { randomUuid, type Uuid } from "../../base/uuid.js";
-import type { HostPort } from "../../config/node-config.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { randomUuid, type Uuid } from "../../base/uuid.ts";
+import type { HostPort } from "../../config/node-config.ts";
 import {
   type Connection,
   type ConnectionHandler,
@@ -9,12 +9,12 @@ import {
   type Ports,
   type Timer,
   type TimerTask,
-} from "../../ports/index.js";
-import type { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { RaftRequest } from "../raft-request.js";
+} from "../../ports/index.ts";
+import type { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { RaftRequest } from "../raft-request.ts";
 
 type Poll = RaftRequest<typeof Apis.BeginQuorumEpoch>;
 

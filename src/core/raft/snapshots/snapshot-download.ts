@@ -1,9 +1,9 @@
-import { type DiskCompletion, DiskError, type DiskFile, type Ports } from "../../ports/index.js";
-import type { Apis, ResponseOf } from "../../protocol/apis.js";
-import { removeFile } from "../../storage/deletion/files.js";
-import type { QuorumRole } from "../quorum.js";
-import type { RaftLog } from "../raft-log.js";
-import type { SnapshotId } from "./snapshot-store.js";
+import { type DiskCompletion, DiskError, type DiskFile, type Ports } from "../../ports/index.ts";
+import type { Apis, ResponseOf } from "../../protocol/apis.ts";
+import { removeFile } from "../../storage/deletion/files.ts";
+import type { QuorumRole } from "../quorum.ts";
+import type { RaftLog } from "../raft-log.ts";
+import type { SnapshotId } from "./snapshot-store.ts";
 
 type SnapshotPart = ResponseOf<typeof Apis.FetchSnapshot>["topics"][number]["partitions"][number];
 

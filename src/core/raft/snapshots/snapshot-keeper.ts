@@ -1,12 +1,12 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import { DiskError, type Ports } from "../../ports/index.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import type { Log } from "../../storage/log.js";
-import { MetadataRepair } from "../metadata-repair.js";
-import type { VoterHistory } from "../voters/voter-history.js";
-import { readSnapshot, type SnapshotContent } from "./snapshot-reader.js";
-import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshot-store.js";
-import { type SnapshotWriteListener, SnapshotWriter } from "./snapshot-writer.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import type { Log } from "../../storage/log.ts";
+import { MetadataRepair } from "../metadata-repair.ts";
+import type { VoterHistory } from "../voters/voter-history.ts";
+import { readSnapshot, type SnapshotContent } from "./snapshot-reader.ts";
+import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshot-store.ts";
+import { type SnapshotWriteListener, SnapshotWriter } from "./snapshot-writer.ts";
 
 /** The offset of a snapshot and the timestamp in its header, which tell it from other snapshots. */
 export interface SnapshotStamp {

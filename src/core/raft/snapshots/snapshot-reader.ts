@@ -1,7 +1,7 @@
-import type { Disk, Ports } from "../../ports/index.js";
-import { decode, ProtocolError } from "../../protocol/codec.js";
-import { decodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
-import { SnapshotHeaderRecord } from "../../protocol/raft/snapshot-header.js";
+import type { Disk, Ports } from "../../ports/index.ts";
+import { decode, ProtocolError } from "../../protocol/codec.ts";
+import { decodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.ts";
+import { SnapshotHeaderRecord } from "../../protocol/raft/snapshot-header.ts";
 import {
   baseOffset,
   batchBytes,
@@ -10,12 +10,12 @@ import {
   crc,
   isControl,
   lastOffset,
-} from "../../protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../protocol/records/control.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import { ControlRecordReader, type ControlRecordSink } from "../control-records.js";
-import type { VoterSet } from "../voters/voter-set.js";
-import type { SnapshotId, StoredSnapshot } from "./snapshot-store.js";
+} from "../../protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../../protocol/records/control.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import { ControlRecordReader, type ControlRecordSink } from "../control-records.ts";
+import type { VoterSet } from "../voters/voter-set.ts";
+import type { SnapshotId, StoredSnapshot } from "./snapshot-store.ts";
 
 /** The content of an intact snapshot, meaning one with a header, a footer and valid CRCs. */
 export class SnapshotContent implements ControlRecordSink {

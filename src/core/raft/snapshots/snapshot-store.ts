@@ -1,7 +1,7 @@
-import { assert } from "../../base/assert.js";
-import { type Disk, type DiskCompletion, DiskError, type Ports } from "../../ports/index.js";
-import { removeFile } from "../../storage/deletion/files.js";
-import { DAMAGED_FILE_SUFFIX } from "../../storage/files/file-names.js";
+import { assert } from "../../base/assert.ts";
+import { type Disk, type DiskCompletion, DiskError, type Ports } from "../../ports/index.ts";
+import { removeFile } from "../../storage/deletion/files.ts";
+import { DAMAGED_FILE_SUFFIX } from "../../storage/files/file-names.ts";
 
 /** Identifies a snapshot by its end offset (exclusive) and epoch. */
 export interface SnapshotId {

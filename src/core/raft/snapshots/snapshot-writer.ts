@@ -1,14 +1,14 @@
-import { type DiskCompletion, DiskError, type DiskFile, type Ports, type TimerTask } from "../../ports/index.js";
-import { encode } from "../../protocol/codec.js";
-import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
-import { SnapshotFooterRecord } from "../../protocol/raft/snapshot-footer.js";
-import { SnapshotHeaderRecord } from "../../protocol/raft/snapshot-header.js";
-import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
-import { ControlType, controlKey } from "../../protocol/records/control.js";
-import { removeFile } from "../../storage/deletion/files.js";
-import { kraftVersionRecord, votersRecord } from "../control-records.js";
-import type { VoterSet } from "../voters/voter-set.js";
-import type { SnapshotId, SnapshotStore } from "./snapshot-store.js";
+import { type DiskCompletion, DiskError, type DiskFile, type Ports, type TimerTask } from "../../ports/index.ts";
+import { encode } from "../../protocol/codec.ts";
+import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.ts";
+import { SnapshotFooterRecord } from "../../protocol/raft/snapshot-footer.ts";
+import { SnapshotHeaderRecord } from "../../protocol/raft/snapshot-header.ts";
+import { buildBatch, type RecordInput } from "../../protocol/records/builder.ts";
+import { ControlType, controlKey } from "../../protocol/records/control.ts";
+import { removeFile } from "../../storage/deletion/files.ts";
+import { kraftVersionRecord, votersRecord } from "../control-records.ts";
+import type { VoterSet } from "../voters/voter-set.ts";
+import type { SnapshotId, SnapshotStore } from "./snapshot-store.ts";
 
 export interface SnapshotWriteListener {
   onSnapshotWritten(id: SnapshotId, error: DiskError | null): void;

@@ -1,6 +1,6 @@
-import type { ReplicaKey, VoterSet } from "../voters/voter-set.js";
-import { EpochElection } from "./epoch-election.js";
-import type { EpochState } from "./epoch-state.js";
+import type { ReplicaKey, VoterSet } from "../voters/voter-set.ts";
+import { EpochElection } from "./epoch-election.ts";
+import type { EpochState } from "./epoch-state.ts";
 
 /**
  * The state of a replica that has voted for itself and requests votes from the other voters.

@@ -1,4 +1,4 @@
-import type { VoterSet } from "../voters/voter-set.js";
+import type { VoterSet } from "../voters/voter-set.ts";
 
 /** The votes or pre-votes in one round of an election (Kafka: EpochElection). */
 export class EpochElection {

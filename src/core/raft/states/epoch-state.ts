@@ -1,4 +1,4 @@
-import { type ReplicaKey, sameReplica } from "../voters/voter-set.js";
+import { type ReplicaKey, sameReplica } from "../voters/voter-set.ts";
 
 /**
  * The fields that all six states of a replica share (Kafka: EpochState). Times are in ms, measured

@@ -1,5 +1,5 @@
-import type { RaftEndpoint, ReplicaKey } from "../voters/voter-set.js";
-import type { EpochState } from "./epoch-state.js";
+import type { RaftEndpoint, ReplicaKey } from "../voters/voter-set.ts";
+import type { EpochState } from "./epoch-state.ts";
 
 /**
  * The state of a replica that fetches from the leader, as a voter or an observer.

@@ -1,6 +1,6 @@
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { type ReplicaKey, sameReplica, type Voter, type VoterSet } from "../voters/voter-set.js";
-import type { EpochState } from "./epoch-state.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import { type ReplicaKey, sameReplica, type Voter, type VoterSet } from "../voters/voter-set.ts";
+import type { EpochState } from "./epoch-state.ts";
 
 const OBSERVER_SESSION_MS = 300_000;
 const CHECK_QUORUM_FACTOR = 1.5;

@@ -1,6 +1,6 @@
-import type { RaftEndpoint, ReplicaKey, VoterSet } from "../voters/voter-set.js";
-import { EpochElection } from "./epoch-election.js";
-import { type EpochState, mayVote } from "./epoch-state.js";
+import type { RaftEndpoint, ReplicaKey, VoterSet } from "../voters/voter-set.ts";
+import { EpochElection } from "./epoch-election.ts";
+import { type EpochState, mayVote } from "./epoch-state.ts";
 
 /**
  * The state of a replica that requests pre-votes. They show whether it would win an election,

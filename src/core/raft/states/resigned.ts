@@ -1,5 +1,5 @@
-import type { ReplicaKey } from "../voters/voter-set.js";
-import type { EpochState } from "./epoch-state.js";
+import type { ReplicaKey } from "../voters/voter-set.ts";
+import type { EpochState } from "./epoch-state.ts";
 
 /**
  * The state of the epoch's former leader after it resigned or restarted. It never appends or votes

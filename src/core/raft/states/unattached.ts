@@ -1,5 +1,5 @@
-import type { ReplicaKey } from "../voters/voter-set.js";
-import { type EpochState, mayVote } from "./epoch-state.js";
+import type { ReplicaKey } from "../voters/voter-set.ts";
+import { type EpochState, mayVote } from "./epoch-state.ts";
 
 /**
  * The state of a replica that has no leader to follow, or does not know the leader's endpoints.

@@ -1,17 +1,17 @@
-import { ZERO_UUID } from "../../base/uuid.js";
-import type { Ports } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import type { Log } from "../../storage/log.js";
-import { StorageError } from "../../storage/storage-error.js";
-import type { Quorum } from "../quorum.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { RaftRequest } from "../raft-request.js";
-import type { Standing } from "../standing.js";
-import type { VoterPoll } from "./voter-poll.js";
-import type { RaftEndpoint } from "./voter-set.js";
-import { callerVerdict, type StandingState, type VoterView } from "./voter-verdict.js";
-import { presumedVoterView, readVoterView, type VoterViewField } from "./voter-view.js";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import type { Ports } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import type { Log } from "../../storage/log.ts";
+import { StorageError } from "../../storage/storage-error.ts";
+import type { Quorum } from "../quorum.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { RaftRequest } from "../raft-request.ts";
+import type { Standing } from "../standing.ts";
+import type { VoterPoll } from "./voter-poll.ts";
+import type { RaftEndpoint } from "./voter-set.ts";
+import { callerVerdict, type StandingState, type VoterView } from "./voter-verdict.ts";
+import { presumedVoterView, readVoterView, type VoterViewField } from "./voter-view.ts";
 
 /** Time for which the announcement of a leader without a view shows that its quorum exists, in ms. */
 const RIVAL_MS = 60_000;

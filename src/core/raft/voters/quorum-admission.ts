@@ -1,13 +1,13 @@
-import { majorityOf } from "../../base/majority.js";
-import { hostPortText } from "../../base/network-address.js";
-import { type CallHandler, PeerLink } from "../../client/peer-link.js";
-import type { HostPort } from "../../config/node-config.js";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
-import type { Apis } from "../../protocol/apis.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { Standing } from "../standing.js";
-import type { VoterHistory } from "./voter-history.js";
-import type { Voter, VoterSet } from "./voter-set.js";
+import { majorityOf } from "../../base/majority.ts";
+import { hostPortText } from "../../base/network-address.ts";
+import { type CallHandler, PeerLink } from "../../client/peer-link.ts";
+import type { HostPort } from "../../config/node-config.ts";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
+import type { Apis } from "../../protocol/apis.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { Standing } from "../standing.ts";
+import type { VoterHistory } from "./voter-history.ts";
+import type { Voter, VoterSet } from "./voter-set.ts";
 
 const RETRY_MS = 250;
 const TIMEOUT_MS = 2000;

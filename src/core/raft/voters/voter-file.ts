@@ -1,11 +1,11 @@
-import type { Uuid } from "../../base/uuid.js";
-import { type Disk, type DiskCompletion, DiskError, type DiskFile, type Ports } from "../../ports/index.js";
-import { readBytes } from "../../storage/directories/meta-properties.js";
-import { decodeCheckedText, encodeCheckedText } from "../../storage/files/checked-text.js";
-import { VOTER_FILE } from "../../storage/files/file-names.js";
-import { originOf, writeIdentified } from "../../storage/files/identified-write.js";
-import { type ElectionState, INITIAL_ELECTION_STATE } from "../election/election-state.js";
-import { isAhead, type LogPosition } from "./voter-verdict.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { type Disk, type DiskCompletion, DiskError, type DiskFile, type Ports } from "../../ports/index.ts";
+import { readBytes } from "../../storage/directories/meta-properties.ts";
+import { decodeCheckedText, encodeCheckedText } from "../../storage/files/checked-text.ts";
+import { VOTER_FILE } from "../../storage/files/file-names.ts";
+import { originOf, writeIdentified } from "../../storage/files/identified-write.ts";
+import { type ElectionState, INITIAL_ELECTION_STATE } from "../election/election-state.ts";
+import { isAhead, type LogPosition } from "./voter-verdict.ts";
 
 /** What a node remembers about its vote and its metadata log, apart from their own files. */
 export interface VoterRecord {

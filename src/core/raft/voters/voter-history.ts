@@ -1,4 +1,4 @@
-import type { VoterSet } from "./voter-set.js";
+import type { VoterSet } from "./voter-set.ts";
 
 interface Entry<T> {
   readonly offset: number;

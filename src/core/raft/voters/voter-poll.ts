@@ -1,14 +1,14 @@
-import { hostPortText } from "../../base/network-address.js";
-import { ZERO_UUID } from "../../base/uuid.js";
-import { UNKNOWN_NODE } from "../../ports/index.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { METADATA_TOPIC } from "../../storage/files/file-names.js";
-import { onlyPartition } from "../election/election-requests.js";
-import type { ElectionsOwner } from "../election/elections.js";
-import type { Peer } from "../peers.js";
-import { isSameAddress, otherBootstrapServers } from "../raft-options.js";
-import type { RaftEndpoint } from "./voter-set.js";
+import { hostPortText } from "../../base/network-address.ts";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { UNKNOWN_NODE } from "../../ports/index.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { METADATA_TOPIC } from "../../storage/files/file-names.ts";
+import { onlyPartition } from "../election/election-requests.ts";
+import type { ElectionsOwner } from "../election/elections.ts";
+import type { Peer } from "../peers.ts";
+import { isSameAddress, otherBootstrapServers } from "../raft-options.ts";
+import type { RaftEndpoint } from "./voter-set.ts";
 import {
   hasOtherVoter,
   isAhead,
@@ -20,8 +20,8 @@ import {
   pollVerdict,
   unansweredVoters,
   type VoterView,
-} from "./voter-verdict.js";
-import { presumedVoterView, type VoterViewField } from "./voter-view.js";
+} from "./voter-verdict.ts";
+import { presumedVoterView, type VoterViewField } from "./voter-view.ts";
 
 /** Time after which a node reports that it is still waiting for answers, in ms. */
 const REPORT_MS = 5000;

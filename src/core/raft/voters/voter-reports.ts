@@ -1,10 +1,10 @@
-import { saturateInt16 } from "../../base/bytes.js";
-import { majorityView } from "../../base/majority.js";
-import { defaultReplicationFactor } from "../../config/defaults.js";
-import { agreedValue, GUARDED_CONFIGS } from "../../config/guarded-configs.js";
-import type { Ports } from "../../ports/index.js";
-import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
-import type { RaftOptions } from "../raft-options.js";
+import { saturateInt16 } from "../../base/bytes.ts";
+import { majorityView } from "../../base/majority.ts";
+import { defaultReplicationFactor } from "../../config/defaults.ts";
+import { agreedValue, GUARDED_CONFIGS } from "../../config/guarded-configs.ts";
+import type { Ports } from "../../ports/index.ts";
+import type { FetchRequest } from "../../protocol/messages/01-fetch.ts";
+import type { RaftOptions } from "../raft-options.ts";
 
 type VoterReport = NonNullable<FetchRequest["voterReport"]>;
 

@@ -1,6 +1,6 @@
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import type { HostPort } from "../../config/node-config.js";
-import type { VotersRecord } from "../../protocol/raft/voters.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import type { HostPort } from "../../config/node-config.ts";
+import type { VotersRecord } from "../../protocol/raft/voters.ts";
 
 export interface RaftEndpoint extends HostPort {
   /** Name of the listener, in upper case. */

@@ -1,13 +1,13 @@
-import type { CallHandler, NoResponse } from "../../client/peer-link.js";
-import type { Ports } from "../../ports/index.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { Peer } from "../peers.js";
-import type { Quorum } from "../quorum.js";
-import type { RaftLog } from "../raft-log.js";
-import type { RaftOptions } from "../raft-options.js";
-import type { Follower } from "../states/follower.js";
-import { needsUpdate, type Voter } from "./voter-set.js";
+import type { CallHandler, NoResponse } from "../../client/peer-link.ts";
+import type { Ports } from "../../ports/index.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { Peer } from "../peers.ts";
+import type { Quorum } from "../quorum.ts";
+import type { RaftLog } from "../raft-log.ts";
+import type { RaftOptions } from "../raft-options.ts";
+import type { Follower } from "../states/follower.ts";
+import { needsUpdate, type Voter } from "./voter-set.ts";
 
 /** The part of `RaftNode` that `VoterUpdate` uses. */
 export interface VoterUpdateOwner {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KRAFT_VERSIONS, VoterSet } from "./voter-set.js";
+import { KRAFT_VERSIONS, VoterSet } from "./voter-set.ts";
 import {
   type CallerFacts,
   callerVerdict,
@@ -16,7 +16,7 @@ import {
   type VoterFacts,
   type VoterView,
   voteVerdict,
-} from "./voter-verdict.js";
+} from "./voter-verdict.ts";
 
 const local = { id: 1, directoryId: "own" };
 

@@ -1,13 +1,13 @@
 // Converts between a node's metadata log, the field `voterView` and what the rules in voter-verdict.ts read.
-import { ZERO_UUID } from "../../base/uuid.js";
-import type { HostPort } from "../../config/node-config.js";
-import type { VoteRequest } from "../../protocol/messages/52-vote.js";
-import type { QuorumPeers } from "../quorum-peers.js";
-import type { RaftListener } from "../raft-listener.js";
-import type { RaftLog } from "../raft-log.js";
-import type { Standing } from "../standing.js";
-import { KRAFT_VERSIONS, type ReplicaKey, VoterSet } from "./voter-set.js";
-import type { VoterView } from "./voter-verdict.js";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import type { HostPort } from "../../config/node-config.ts";
+import type { VoteRequest } from "../../protocol/messages/52-vote.ts";
+import type { QuorumPeers } from "../quorum-peers.ts";
+import type { RaftListener } from "../raft-listener.ts";
+import type { RaftLog } from "../raft-log.ts";
+import type { Standing } from "../standing.ts";
+import { KRAFT_VERSIONS, type ReplicaKey, VoterSet } from "./voter-set.ts";
+import type { VoterView } from "./voter-verdict.ts";
 
 export type VoterViewField = NonNullable<VoteRequest["voterView"]>;
 

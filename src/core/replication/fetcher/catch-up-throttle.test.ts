@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CatchUpThrottle } from "./catch-up-throttle.js";
+import { CatchUpThrottle } from "./catch-up-throttle.ts";
 
 const KB = 1024;
 const MB = 1024 * KB;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.js";
-import { batchOf, offsetsOf, readNow } from "../../storage/testing/batches.js";
-import { closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../../storage/testing/opened.js";
-import { appendCompacted } from "./compacted-copy.js";
+import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import { batchOf, offsetsOf, readNow } from "../../storage/testing/batches.ts";
+import { closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../../storage/testing/opened.ts";
+import { appendCompacted } from "./compacted-copy.ts";
 
 const CONFIG = { compact: true };
 const OFFSETS = [3, 12, 13, 20];

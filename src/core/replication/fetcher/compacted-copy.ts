@@ -1,12 +1,12 @@
-import { isCompacted } from "../../protocol/records/batch.js";
+import { isCompacted } from "../../protocol/records/batch.ts";
 import {
   type CompactionState,
   mayContinue,
   UNCOMPACTED,
   unknownState,
-} from "../../storage/compaction/tombstone-rules.js";
-import type { Log } from "../../storage/log.js";
-import type { CompactionNotice } from "../tombstone-agreement.js";
+} from "../../storage/compaction/tombstone-rules.ts";
+import type { Log } from "../../storage/log.ts";
+import type { CompactionNotice } from "../tombstone-agreement.ts";
 
 interface FetchedRecords {
   readonly records: Uint8Array | null;

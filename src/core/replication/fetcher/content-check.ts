@@ -1,5 +1,5 @@
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import {
   attributes,
   baseOffset,
@@ -9,12 +9,12 @@ import {
   lastOffset,
   lastOffsetDelta,
   recordCount,
-} from "../../protocol/records/batch.js";
-import type { Log } from "../../storage/log.js";
-import type { LogDamage } from "../../storage/log-listener.js";
-import { LogRead } from "../../storage/log-read.js";
-import { nextFetchOffset } from "./follower-log.js";
-import type { PartitionFetchState } from "./partition-fetch-state.js";
+} from "../../protocol/records/batch.ts";
+import type { Log } from "../../storage/log.ts";
+import type { LogDamage } from "../../storage/log-listener.ts";
+import { LogRead } from "../../storage/log-read.ts";
+import { nextFetchOffset } from "./follower-log.ts";
+import type { PartitionFetchState } from "./partition-fetch-state.ts";
 
 /** Rise of the leader epoch that shows a rebuilt quorum. `holdfast recover quorum` adds twice as much. */
 const REBUILD_EPOCHS = 500;

@@ -1,9 +1,9 @@
-import type { PeerLink } from "../../client/peer-link.js";
-import type { TurnTask } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import type { Partition } from "../partition.js";
-import type { ReplicaContext } from "../replica-context.js";
-import type { FollowerSession, SessionEntry } from "./follower-session.js";
+import type { PeerLink } from "../../client/peer-link.ts";
+import type { TurnTask } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import type { Partition } from "../partition.ts";
+import type { ReplicaContext } from "../replica-context.ts";
+import type { FollowerSession, SessionEntry } from "./follower-session.ts";
 
 /** The part of `PartitionFetchState` that notices use. */
 interface NoticedPart {

@@ -1,8 +1,8 @@
-import type { CallHandler } from "../../client/peer-link.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { PartitionFetchState } from "./partition-fetch-state.js";
-import type { ReplicaFetcher } from "./replica-fetcher.js";
+import type { CallHandler } from "../../client/peer-link.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { PartitionFetchState } from "./partition-fetch-state.ts";
+import type { ReplicaFetcher } from "./replica-fetcher.ts";
 
 type ListOffsets = typeof Apis.ListOffsets;
 

@@ -1,25 +1,25 @@
-import { assert } from "../../base/assert.js";
-import { isEligible } from "../../metadata/partition.js";
-import type { Apis, ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Log } from "../../storage/log.js";
-import { hasRoomToFollow } from "../full-disks.js";
-import type { Partition } from "../partition.js";
-import { divergenceAction } from "../replica-rules.js";
-import type { FollowerThrottle } from "../throttles/follower-throttle.js";
-import { appendCompacted } from "./compacted-copy.js";
-import { ContentCheck, needsContentCheck } from "./content-check.js";
-import { FetchOffsetReset } from "./fetch-offset-reset.js";
-import type { FetcherSettings } from "./fetcher-settings.js";
+import { assert } from "../../base/assert.ts";
+import { isEligible } from "../../metadata/partition.ts";
+import type { Apis, ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Log } from "../../storage/log.ts";
+import { hasRoomToFollow } from "../full-disks.ts";
+import type { Partition } from "../partition.ts";
+import { divergenceAction } from "../replica-rules.ts";
+import type { FollowerThrottle } from "../throttles/follower-throttle.ts";
+import { appendCompacted } from "./compacted-copy.ts";
+import { ContentCheck, needsContentCheck } from "./content-check.ts";
+import { FetchOffsetReset } from "./fetch-offset-reset.ts";
+import type { FetcherSettings } from "./fetcher-settings.ts";
 import {
   appendFetchedRecords,
   divergingOffset,
   hasUnwrittenData,
   nextFetchOffset,
   truncateDamage,
-} from "./follower-log.js";
-import type { PartitionFetchState } from "./partition-fetch-state.js";
-import type { FetcherOwner, ReplicaFetcher } from "./replica-fetcher.js";
+} from "./follower-log.ts";
+import type { PartitionFetchState } from "./partition-fetch-state.ts";
+import type { FetcherOwner, ReplicaFetcher } from "./replica-fetcher.ts";
 
 type FetchedPartition = ResponseOf<typeof Apis.Fetch>["responses"][number]["partitions"][number];
 

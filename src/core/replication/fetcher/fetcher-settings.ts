@@ -1,5 +1,5 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import { livenessTimes } from "../../raft/liveness-times.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { livenessTimes } from "../../raft/liveness-times.ts";
 
 /** Settings for fetching as a follower: `replica.socket.timeout.ms` and `replica.fetch.…`. */
 export interface FetcherSettings {

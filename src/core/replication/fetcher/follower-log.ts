@@ -1,7 +1,7 @@
-import { assert } from "../../base/assert.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Log } from "../../storage/log.js";
-import type { Partition } from "../partition.js";
+import { assert } from "../../base/assert.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Log } from "../../storage/log.ts";
+import type { Partition } from "../partition.ts";
 
 /**
  * Returns a follower's next fetch offset. This is the log end offset, or the first damaged offset

@@ -1,4 +1,4 @@
-import type { CleaningReport } from "../tombstone-agreement.js";
+import type { CleaningReport } from "../tombstone-agreement.ts";
 
 const MAX_EPOCH = 2147483647;
 

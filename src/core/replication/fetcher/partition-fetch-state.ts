@@ -1,9 +1,9 @@
-import type { Log } from "../../storage/log.js";
-import type { Partition } from "../partition.js";
-import type { ThrottledPart } from "../throttles/follower-throttle.js";
-import { isRestarting, nextFetchOffset } from "./follower-log.js";
-import { SessionEntry } from "./follower-session.js";
-import type { ReplicaFetcher } from "./replica-fetcher.js";
+import type { Log } from "../../storage/log.ts";
+import type { Partition } from "../partition.ts";
+import type { ThrottledPart } from "../throttles/follower-throttle.ts";
+import { isRestarting, nextFetchOffset } from "./follower-log.ts";
+import { SessionEntry } from "./follower-session.ts";
+import type { ReplicaFetcher } from "./replica-fetcher.ts";
 
 /** The fetcher's state for one partition (Kafka: PartitionFetchState). */
 export class PartitionFetchState implements ThrottledPart {

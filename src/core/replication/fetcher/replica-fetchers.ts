@@ -1,7 +1,7 @@
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Partition } from "../partition.js";
-import { type FetcherSettings, fetcherSettings } from "./fetcher-settings.js";
-import { type FetcherOwner, ReplicaFetcher } from "./replica-fetcher.js";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Partition } from "../partition.ts";
+import { type FetcherSettings, fetcherSettings } from "./fetcher-settings.ts";
+import { type FetcherOwner, ReplicaFetcher } from "./replica-fetcher.ts";
 
 /** Time for which a response may occupy the connection of the in-sync partitions, in ms. */
 const MAX_TRANSFER_MS = 100;

@@ -1,6 +1,6 @@
-import { awakeMs } from "../../base/awake-time.js";
-import type { PeerLinkListener } from "../../client/peer-link.js";
-import type { Ports } from "../../ports/index.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import type { PeerLinkListener } from "../../client/peer-link.ts";
+import type { Ports } from "../../ports/index.ts";
 
 /** Times responses from their first byte, which leaves out the round trip and the wait at the leader. */
 export class TransferTimer implements PeerLinkListener {

@@ -1,15 +1,15 @@
-import { sleep, type Task, TaskRunner } from "../../base/tasks.js";
-import type { Uuid } from "../../base/uuid.js";
-import { supportsDirectories } from "../../metadata/feature-levels.js";
-import { directoryOf } from "../../metadata/partition.js";
-import { DiskError } from "../../ports/index.js";
-import type { LogDirectory } from "../../storage/directories/log-directory.js";
-import { deleteFutureFolder, setAsideFutureFolder } from "../../storage/moves/future-folder.js";
-import type { FutureLog } from "../../storage/moves/future-log.js";
-import { LogSwitch } from "../../storage/moves/log-switch.js";
-import type { Partition } from "../partition.js";
-import type { ReplicaContext } from "../replica-context.js";
-import type { MoveThrottle } from "./move-throttle.js";
+import { sleep, type Task, TaskRunner } from "../../base/tasks.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import { supportsDirectories } from "../../metadata/feature-levels.ts";
+import { directoryOf } from "../../metadata/partition.ts";
+import { DiskError } from "../../ports/index.ts";
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
+import { deleteFutureFolder, setAsideFutureFolder } from "../../storage/moves/future-folder.ts";
+import type { FutureLog } from "../../storage/moves/future-log.ts";
+import { LogSwitch } from "../../storage/moves/log-switch.ts";
+import type { Partition } from "../partition.ts";
+import type { ReplicaContext } from "../replica-context.ts";
+import type { MoveThrottle } from "./move-throttle.ts";
 
 /** The part of `ReplicaManager` that moves use. */
 export interface MoveOwner extends ReplicaContext {

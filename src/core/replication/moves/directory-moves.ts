@@ -1,19 +1,19 @@
-import { DIRECTORY_LOST, randomUuid, type Uuid } from "../../base/uuid.js";
-import { heapPartScale } from "../../config/memory/budget.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { directoryOf, isReservedDirectory } from "../../metadata/partition.js";
-import { DiskError, type Timer, type TimerTask } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { LogDirectory } from "../../storage/directories/log-directory.js";
-import { partitionDirectoryName } from "../../storage/files/file-names.js";
-import type { LoadTask } from "../../storage/loading/load-task.js";
-import type { Log } from "../../storage/log.js";
-import { deleteFutureFolder, type FutureFolder, newFutureFolder } from "../../storage/moves/future-folder.js";
-import { FutureLog, hasRoomForMove } from "../../storage/moves/future-log.js";
-import { UnsettledFolders } from "../../storage/moves/unsettled-folders.js";
-import type { Partition } from "../partition.js";
-import { DirectoryMove, type MoveOwner } from "./directory-move.js";
-import { MoveThrottle } from "./move-throttle.js";
+import { DIRECTORY_LOST, randomUuid, type Uuid } from "../../base/uuid.ts";
+import { heapPartScale } from "../../config/memory/budget.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { directoryOf, isReservedDirectory } from "../../metadata/partition.ts";
+import { DiskError, type Timer, type TimerTask } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { LogDirectory } from "../../storage/directories/log-directory.ts";
+import { partitionDirectoryName } from "../../storage/files/file-names.ts";
+import type { LoadTask } from "../../storage/loading/load-task.ts";
+import type { Log } from "../../storage/log.ts";
+import { deleteFutureFolder, type FutureFolder, newFutureFolder } from "../../storage/moves/future-folder.ts";
+import { FutureLog, hasRoomForMove } from "../../storage/moves/future-log.ts";
+import { UnsettledFolders } from "../../storage/moves/unsettled-folders.ts";
+import type { Partition } from "../partition.ts";
+import { DirectoryMove, type MoveOwner } from "./directory-move.ts";
+import { MoveThrottle } from "./move-throttle.ts";
 
 /** The other moves wait, so that the first ones finish and free their old space early. */
 const MAX_RUNNING_MOVES = 4;

@@ -1,8 +1,8 @@
-import { sleep, type Task } from "../../base/tasks.js";
-import type { Pace } from "../../storage/moves/future-log.js";
-import type { ReplicaContext } from "../replica-context.js";
-import { ReplicationQuota } from "../throttles/replication-quota.js";
-import { MOVE_RATE_CONFIG, throttledRate } from "../throttles/replication-throttles.js";
+import { sleep, type Task } from "../../base/tasks.ts";
+import type { Pace } from "../../storage/moves/future-log.ts";
+import type { ReplicaContext } from "../replica-context.ts";
+import { ReplicationQuota } from "../throttles/replication-quota.ts";
+import { MOVE_RATE_CONFIG, throttledRate } from "../throttles/replication-throttles.ts";
 
 /** Part of the rate that a byte costs if a resumed move only has to compare it. */
 const COMPARED_COST = 0.1;

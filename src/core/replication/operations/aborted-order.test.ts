@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import { SIM_CODECS } from "../../../sim/ports.js";
-import { SeededRandom } from "../../base/random.js";
-import { AbortedBatches } from "../../client/aborted-batches.js";
-import { buildBatch } from "../../protocol/records/builder.js";
-import { buildEndTransactionMarker } from "../../protocol/records/control.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import { inOrderOfRecords } from "./aborted-order.js";
+import { SIM_CODECS } from "../../../sim/ports.ts";
+import { SeededRandom } from "../../base/random.ts";
+import { AbortedBatches } from "../../client/aborted-batches.ts";
+import { buildBatch } from "../../protocol/records/builder.ts";
+import { buildEndTransactionMarker } from "../../protocol/records/control.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import { inOrderOfRecords } from "./aborted-order.ts";
 
 const filterOfKafkaJs = createRequire(import.meta.url)("kafkajs/src/consumer/filterAbortedMessages.js");
 

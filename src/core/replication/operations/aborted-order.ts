@@ -1,7 +1,7 @@
-import { batchBytes, isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.js";
-import { ControlType, controlTypeAt } from "../../protocol/records/control.js";
-import type { RecordCursor } from "../../protocol/records/cursor.js";
-import type { AbortedTransaction } from "../../storage/log-read.js";
+import { batchBytes, isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.ts";
+import { ControlType, controlTypeAt } from "../../protocol/records/control.ts";
+import type { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { AbortedTransaction } from "../../storage/log-read.ts";
 
 /**
  * Returns those of the aborted transactions that have a batch in `chunks`, in the order of these batches. kafkajs takes

@@ -1,5 +1,5 @@
-import type { Uuid } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import {
   BATCH_HEADER_BYTES,
   baseSequence,
@@ -7,14 +7,14 @@ import {
   producerEpoch,
   producerId,
   recordCount,
-} from "../../protocol/records/batch.js";
-import type { CheckedBatch, RecordError } from "../../protocol/records/validate.js";
-import type { AppendOrigin } from "../../storage/log-append.js";
-import type { BatchGuard } from "../../storage/producers/verification-guard.js";
-import type { AppendOptions, AppendOutcome, BatchToAppend } from "../leader-append.js";
-import type { AppendWait, AppendWaits } from "../partition-waits.js";
-import type { DelayedOperation } from "./deadlines.js";
-import type { RejectedBatches } from "./rejected-batches.js";
+} from "../../protocol/records/batch.ts";
+import type { CheckedBatch, RecordError } from "../../protocol/records/validate.ts";
+import type { AppendOrigin } from "../../storage/log-append.ts";
+import type { BatchGuard } from "../../storage/producers/verification-guard.ts";
+import type { AppendOptions, AppendOutcome, BatchToAppend } from "../leader-append.ts";
+import type { AppendWait, AppendWaits } from "../partition-waits.ts";
+import type { DelayedOperation } from "./deadlines.ts";
+import type { RejectedBatches } from "./rejected-batches.ts";
 
 /** The batch for one partition, and the result of appending it. */
 export class AppendPart implements AppendWait, BatchToAppend {

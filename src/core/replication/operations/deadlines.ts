@@ -1,5 +1,5 @@
-import { awakeMs } from "../../base/awake-time.js";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
 
 /** Minimum interval between checks, in ms. A timeout can therefore fire this much late. */
 const CHECK_MS = 100;

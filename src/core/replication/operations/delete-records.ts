@@ -1,8 +1,8 @@
-import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
-import { isInternalTopic } from "../../metadata/coordinator-types.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Partition } from "../partition.js";
-import type { DelayedOperation } from "./deadlines.js";
+import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.ts";
+import { isInternalTopic } from "../../metadata/coordinator-types.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Partition } from "../partition.ts";
+import type { DelayedOperation } from "./deadlines.ts";
 
 /**
  * The part of a DeleteRecords request for one partition. It is complete when the logs of all live

@@ -1,5 +1,5 @@
-import { writeInt16, writeInt32 } from "../../base/bytes.js";
-import type { Digest } from "../../ports/index.js";
+import { writeInt16, writeInt32 } from "../../base/bytes.ts";
+import type { Digest } from "../../ports/index.ts";
 import {
   ATTRIBUTES_AT,
   BATCH_HEADER_BYTES,
@@ -11,10 +11,10 @@ import {
   LOG_OVERHEAD_BYTES,
   RECORD_COUNT_AT,
   recordCount,
-} from "../../protocol/records/batch.js";
-import { estimateBatchLoad } from "../../protocol/records/batch-load.js";
-import type { LogContext } from "../../storage/log-context.js";
-import type { LogRead } from "../../storage/log-read.js";
+} from "../../protocol/records/batch.ts";
+import { estimateBatchLoad } from "../../protocol/records/batch-load.ts";
+import type { LogContext } from "../../storage/log-context.ts";
+import type { LogRead } from "../../storage/log-read.ts";
 
 /** Most reads of one partition that a pass of a fetch spends on empty batches. */
 const MAX_READS = 100;

@@ -1,16 +1,16 @@
-import type { Timer, TimerTask } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Log } from "../../storage/log.js";
-import type { AbortedTransaction } from "../../storage/log-read.js";
-import type { Partition } from "../partition.js";
-import type { FollowerFetch, WaitingFetch } from "../partition-waits.js";
-import { LeaderThrottle } from "../throttles/leader-throttle.js";
-import { noticeAfterRead } from "../tombstone-agreement.js";
-import { inOrderOfRecords } from "./aborted-order.js";
-import { LONE_BATCH_DELAY_MS } from "./empty-batches.js";
-import type { FetchPart } from "./fetch-part.js";
-import { type FetchReplicaContext, preparePart } from "./partition-read.js";
-import type { WatchedParts } from "./watched-parts.js";
+import type { Timer, TimerTask } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Log } from "../../storage/log.ts";
+import type { AbortedTransaction } from "../../storage/log-read.ts";
+import type { Partition } from "../partition.ts";
+import type { FollowerFetch, WaitingFetch } from "../partition-waits.ts";
+import { LeaderThrottle } from "../throttles/leader-throttle.ts";
+import { noticeAfterRead } from "../tombstone-agreement.ts";
+import { inOrderOfRecords } from "./aborted-order.ts";
+import { LONE_BATCH_DELAY_MS } from "./empty-batches.ts";
+import type { FetchPart } from "./fetch-part.ts";
+import { type FetchReplicaContext, preparePart } from "./partition-read.ts";
+import type { WatchedParts } from "./watched-parts.ts";
 
 /**
  * How long a follower's first fetch of a partition waits for data, in ms. It is short, because the

@@ -1,15 +1,15 @@
-import type { Uuid } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Removal } from "../../storage/kept/kept-source.js";
-import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
-import type { Partition } from "../partition.js";
-import type { SessionPart } from "../partition-waits.js";
-import type { RemoteReplica } from "../remote-replica.js";
-import { countedEnd } from "../replica-rules.js";
-import { type CleaningReport, type CompactionNotice, isSameAgreement } from "../tombstone-agreement.js";
-import { EmptyBatches } from "./empty-batches.js";
-import type { FetchOperation } from "./fetch-operation.js";
-import type { WatchedParts } from "./watched-parts.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Removal } from "../../storage/kept/kept-source.ts";
+import { type AbortedTransaction, LogRead } from "../../storage/log-read.ts";
+import type { Partition } from "../partition.ts";
+import type { SessionPart } from "../partition-waits.ts";
+import type { RemoteReplica } from "../remote-replica.ts";
+import { countedEnd } from "../replica-rules.ts";
+import { type CleaningReport, type CompactionNotice, isSameAgreement } from "../tombstone-agreement.ts";
+import { EmptyBatches } from "./empty-batches.ts";
+import type { FetchOperation } from "./fetch-operation.ts";
+import type { WatchedParts } from "./watched-parts.ts";
 
 /**
  * A partition in a fetch, with its request and response fields. In a fetch session, the object

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
-import { TestPorts } from "../../storage/testing/ports.js";
-import { FetchSessions } from "./fetch-session.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { FetchRequest } from "../../protocol/messages/01-fetch.ts";
+import { TestPorts } from "../../storage/testing/ports.ts";
+import { FetchSessions } from "./fetch-session.ts";
 
 const TOPIC_ID = "JZH3TQyVTOCWWpLhbxpxjQ";
 const VERSION = 17;

@@ -1,8 +1,8 @@
-import type { Ports } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
-import { FetchPart } from "./fetch-part.js";
-import { WatchedParts } from "./watched-parts.js";
+import type { Ports } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { FetchRequest } from "../../protocol/messages/01-fetch.ts";
+import { FetchPart } from "./fetch-part.ts";
+import { WatchedParts } from "./watched-parts.ts";
 
 /** Session epochs that start and end a fetch session (KIP-227). */
 const INITIAL_EPOCH = 0;

@@ -1,6 +1,6 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { AppendOperation } from "./append-operation.js";
-import type { Deadlines, DelayedOperation } from "./deadlines.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { AppendOperation } from "./append-operation.ts";
+import type { Deadlines, DelayedOperation } from "./deadlines.ts";
 
 type StartAppend = (operation: AppendOperation, sinceMs: number) => void;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/errors.js";
-import { TestReplicas, TOPIC } from "../replica-manager.test.support.js";
-import { ListOffsetsQuery, type OffsetReader, OffsetSpec } from "./list-offsets.js";
+import { errorName } from "../../protocol/errors.ts";
+import { TestReplicas, TOPIC } from "../replica-manager.test.support.ts";
+import { ListOffsetsQuery, type OffsetReader, OffsetSpec } from "./list-offsets.ts";
 
 class TestQuery extends ListOffsetsQuery {
   isListed = false;

@@ -1,9 +1,9 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Log } from "../../storage/log.js";
-import { OffsetLookup } from "../../storage/log-read.js";
-import type { Partition } from "../partition.js";
-import type { ReplicaManager } from "../replica-manager.js";
-import { checkEpoch } from "./partition-read.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Log } from "../../storage/log.ts";
+import { OffsetLookup } from "../../storage/log-read.ts";
+import type { Partition } from "../partition.ts";
+import type { ReplicaManager } from "../replica-manager.ts";
+import { checkEpoch } from "./partition-read.ts";
 
 /** Special timestamps in ListOffsets. */
 export const OffsetSpec = {

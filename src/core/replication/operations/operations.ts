@@ -1,15 +1,15 @@
-import { awakeMs } from "../../base/awake-time.js";
-import type { Uuid } from "../../base/uuid.js";
-import { findTopic } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { appendAsLeader } from "../leader-append.js";
-import type { Partition } from "../partition.js";
-import type { WaitingFetch } from "../partition-waits.js";
-import type { ReplicaContext } from "../replica-context.js";
-import type { AppendCompletion, AppendOperation, AppendPart } from "./append-operation.js";
-import { Deadlines } from "./deadlines.js";
-import type { DeleteRecordsOperation } from "./delete-records.js";
-import { HeldAppends } from "./held-appends.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import { findTopic } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { appendAsLeader } from "../leader-append.ts";
+import type { Partition } from "../partition.ts";
+import type { WaitingFetch } from "../partition-waits.ts";
+import type { ReplicaContext } from "../replica-context.ts";
+import type { AppendCompletion, AppendOperation, AppendPart } from "./append-operation.ts";
+import { Deadlines } from "./deadlines.ts";
+import type { DeleteRecordsOperation } from "./delete-records.ts";
+import { HeldAppends } from "./held-appends.ts";
 
 interface OperationsOwner extends ReplicaContext {
   partition(topic: string, index: number): Partition | null;

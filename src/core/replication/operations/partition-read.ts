@@ -1,16 +1,16 @@
-import type { Uuid } from "../../base/uuid.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { DEBUGGING_REPLICA } from "../../protocol/messages/02-list-offsets.js";
-import { NOTHING_RELEASED } from "../../storage/compaction/tombstone-waits.js";
-import type { Log } from "../../storage/log.js";
-import type { Partition } from "../partition.js";
-import type { WaitingFetch } from "../partition-waits.js";
-import type { ReplicaContext } from "../replica-context.js";
-import { countedEnd } from "../replica-rules.js";
-import { preferredReplica, type RackSelection } from "../replica-selector.js";
-import { exchangeReports, noticeOf } from "../tombstone-agreement.js";
-import type { FetchOperation } from "./fetch-operation.js";
-import type { FetchPart } from "./fetch-part.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { DEBUGGING_REPLICA } from "../../protocol/messages/02-list-offsets.ts";
+import { NOTHING_RELEASED } from "../../storage/compaction/tombstone-waits.ts";
+import type { Log } from "../../storage/log.ts";
+import type { Partition } from "../partition.ts";
+import type { WaitingFetch } from "../partition-waits.ts";
+import type { ReplicaContext } from "../replica-context.ts";
+import { countedEnd } from "../replica-rules.ts";
+import { preferredReplica, type RackSelection } from "../replica-selector.ts";
+import { exchangeReports, noticeOf } from "../tombstone-agreement.ts";
+import type { FetchOperation } from "./fetch-operation.ts";
+import type { FetchPart } from "./fetch-part.ts";
 
 /** The part of `ReplicaManager` that fetches use. */
 export interface FetchReplicaContext extends ReplicaContext, RackSelection {

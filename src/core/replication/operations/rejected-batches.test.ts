@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { TestAppend, TestReplicas, TOPIC, TOPIC_ID } from "../replica-manager.test.support.js";
-import { RejectedBatches } from "./rejected-batches.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { TestAppend, TestReplicas, TOPIC, TOPIC_ID } from "../replica-manager.test.support.ts";
+import { RejectedBatches } from "./rejected-batches.ts";
 
 /** Sends a batch with one record as producer 7, and returns the error. */
 function send(replicas: TestReplicas, connection: RejectedBatches, sequence: number, epoch = 0): number {

@@ -1,8 +1,8 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { Clock } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { isLaterSequence } from "../../protocol/records/batch.js";
-import type { Log } from "../../storage/log.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { Clock } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { isLaterSequence } from "../../protocol/records/batch.ts";
+import type { Log } from "../../storage/log.ts";
 
 /** A batch and its producer. `producerId` is −1 if the producer is not idempotent. */
 export interface SentBatch {

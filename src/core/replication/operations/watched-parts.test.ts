@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
-import { shrinkIsr } from "../isr-changes.js";
-import type { Partition } from "../partition.js";
-import { TestFetch, TestReplicas, TOPIC_ID } from "../replica-manager.test.support.js";
+import type { FetchRequest } from "../../protocol/messages/01-fetch.ts";
+import { shrinkIsr } from "../isr-changes.ts";
+import type { Partition } from "../partition.ts";
+import { TestFetch, TestReplicas, TOPIC_ID } from "../replica-manager.test.support.ts";
 
 const OTHER_ID = "QZH3TQyVTOCWWpLhbxpxjQ";
 const THIRD_ID = "RZH3TQyVTOCWWpLhbxpxjQ";

@@ -1,5 +1,5 @@
-import type { FetchOperation } from "./fetch-operation.js";
-import type { FetchPart } from "./fetch-part.js";
+import type { FetchOperation } from "./fetch-operation.ts";
+import type { FetchPart } from "./fetch-part.ts";
 
 /**
  * The partitions of a fetch session. Each partition reports its changes, so a fetch

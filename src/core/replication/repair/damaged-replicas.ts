@@ -1,11 +1,11 @@
-import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
-import { supportsDirectories } from "../../metadata/feature-levels.js";
-import { directoryOf } from "../../metadata/partition.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { recordRepair } from "../../storage/damage/repair-stats.js";
-import type { Log } from "../../storage/log.js";
-import type { Partition } from "../partition.js";
-import type { ReplicaContext } from "../replica-context.js";
+import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.ts";
+import { supportsDirectories } from "../../metadata/feature-levels.ts";
+import { directoryOf } from "../../metadata/partition.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { recordRepair } from "../../storage/damage/repair-stats.ts";
+import type { Log } from "../../storage/log.ts";
+import type { Partition } from "../partition.ts";
+import type { ReplicaContext } from "../replica-context.ts";
 
 /** The part of `ReplicaManager` that `DamagedReplicas` uses. */
 export interface DamagedReplicasOwner extends ReplicaContext {

@@ -1,17 +1,17 @@
-import { EMPTY_BYTES } from "../../base/bytes.js";
-import type { Timer, TimerTask } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { correctedBatch } from "../../storage/damage/bit-correction.js";
-import { lostFilling } from "../../storage/damage/lost-filling.js";
-import { type Filling, type HoleSource, SegmentRepair } from "../../storage/damage/segment-repair.js";
-import { mayBeCompacted } from "../../storage/damage/unlisted-gaps.js";
-import { replayRepaired } from "../../storage/loading/log-replay.js";
-import type { Log } from "../../storage/log.js";
-import type { Segment } from "../../storage/segment.js";
-import { hasRoomToRepair } from "../full-disks.js";
-import type { Partition } from "../partition.js";
-import type { DamagedReplicas } from "./damaged-replicas.js";
-import { type PeerAnswer, PeerBatches, type PeerBatchesOwner } from "./peer-batches.js";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { Timer, TimerTask } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { correctedBatch } from "../../storage/damage/bit-correction.ts";
+import { lostFilling } from "../../storage/damage/lost-filling.ts";
+import { type Filling, type HoleSource, SegmentRepair } from "../../storage/damage/segment-repair.ts";
+import { mayBeCompacted } from "../../storage/damage/unlisted-gaps.ts";
+import { replayRepaired } from "../../storage/loading/log-replay.ts";
+import type { Log } from "../../storage/log.ts";
+import type { Segment } from "../../storage/segment.ts";
+import { hasRoomToRepair } from "../full-disks.ts";
+import type { Partition } from "../partition.ts";
+import type { DamagedReplicas } from "./damaged-replicas.ts";
+import { type PeerAnswer, PeerBatches, type PeerBatchesOwner } from "./peer-batches.ts";
 
 /** Delay before holes that could not be filled are tried again, in ms. It doubles each time. */
 const RETRY_MS = 50;

@@ -1,7 +1,7 @@
-import { EMPTY_BYTES } from "../../base/bytes.js";
-import { PeerLink } from "../../client/peer-link.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { PeerLink } from "../../client/peer-link.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import {
   baseOffset,
   batchBytes,
@@ -10,11 +10,11 @@ import {
   crc,
   lastOffset,
   partitionLeaderEpoch,
-} from "../../protocol/records/batch.js";
-import { unknownState } from "../../storage/compaction/tombstone-rules.js";
-import type { Filling } from "../../storage/damage/segment-repair.js";
-import type { Log } from "../../storage/log.js";
-import type { ReplicaContext } from "../replica-context.js";
+} from "../../protocol/records/batch.ts";
+import { unknownState } from "../../storage/compaction/tombstone-rules.ts";
+import type { Filling } from "../../storage/damage/segment-repair.ts";
+import type { Log } from "../../storage/log.ts";
+import type { ReplicaContext } from "../replica-context.ts";
 
 type FetchedPartition = ResponseOf<typeof Apis.Fetch>["responses"][number]["partitions"][number];
 

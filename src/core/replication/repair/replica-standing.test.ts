@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { combinations } from "../../storage/testing/combinations.js";
-import { type ReplicaFacts, replicaStanding, STANDING_RULES } from "./replica-standing.js";
+import { combinations } from "../../storage/testing/combinations.ts";
+import { type ReplicaFacts, replicaStanding, STANDING_RULES } from "./replica-standing.ts";
 
 const BOTH = [false, true];
 const ALL = combinations<ReplicaFacts>({

@@ -1,5 +1,5 @@
-import type { Partition } from "../partition.js";
-import { RECHECK_MS, type ReplicationQuota } from "./replication-quota.js";
+import type { Partition } from "../partition.ts";
+import { RECHECK_MS, type ReplicationQuota } from "./replication-quota.ts";
 
 /**
  * Number of throttled partitions that share a fetch; the others wait for their turn. With more, each

@@ -1,9 +1,9 @@
-import type { Log } from "../../storage/log.js";
-import type { LogRead } from "../../storage/log-read.js";
-import { isAboutToJoin } from "../isr-changes.js";
-import type { Partition } from "../partition.js";
-import type { RemoteReplica } from "../remote-replica.js";
-import type { ReplicationQuota } from "./replication-quota.js";
+import type { Log } from "../../storage/log.ts";
+import type { LogRead } from "../../storage/log-read.ts";
+import { isAboutToJoin } from "../isr-changes.ts";
+import type { Partition } from "../partition.ts";
+import type { RemoteReplica } from "../remote-replica.ts";
+import type { ReplicationQuota } from "./replication-quota.ts";
 
 /** Applies the leader's throttle to one pass over the partitions of a follower's fetch. */
 export class LeaderThrottle {

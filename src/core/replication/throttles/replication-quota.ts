@@ -1,4 +1,4 @@
-import type { Clock } from "../../ports/index.js";
+import type { Clock } from "../../ports/index.ts";
 
 /** A fetch may take at least the bytes that the rate allows in this time, in ms. */
 const STEP_MS = 100;

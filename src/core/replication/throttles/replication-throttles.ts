@@ -1,9 +1,9 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import type { Overrides } from "../../config/settings.js";
-import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
-import type { Clock } from "../../ports/index.js";
-import { BulkWrites } from "./bulk-writes.js";
-import { ReplicationQuota } from "./replication-quota.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { Overrides } from "../../config/settings.ts";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.ts";
+import type { Clock } from "../../ports/index.ts";
+import { BulkWrites } from "./bulk-writes.ts";
+import { ReplicationQuota } from "./replication-quota.ts";
 
 /** The configs of replication throttles (KIP-73): a broker's rate, and a topic's throttled replicas. */
 export const THROTTLE_CONFIGS = {

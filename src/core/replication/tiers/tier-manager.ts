@@ -1,8 +1,8 @@
-import type { TopicPartition } from "../../base/topic-partition.js";
-import type { RemotePartition } from "../../ports/remote-store.js";
-import type { EpochEntry } from "../../storage/leader-epochs.js";
-import type { Log } from "../../storage/log.js";
-import type { Partition } from "../partition.js";
+import type { TopicPartition } from "../../base/topic-partition.ts";
+import type { RemotePartition } from "../../ports/remote-store.ts";
+import type { EpochEntry } from "../../storage/leader-epochs.ts";
+import type { Log } from "../../storage/log.ts";
+import type { Partition } from "../partition.ts";
 
 /** The offsets of a partition that are in remote storage, or why they are unknown. */
 export interface StoredRange {

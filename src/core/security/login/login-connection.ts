@@ -1,11 +1,11 @@
-import type { SaslSettings } from "../../config/security/mechanisms/mechanism.js";
-import { type Clock, type Connection, type ConnectionHandler, NetworkError } from "../../ports/index.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { decodeResponse, encodeRequest, FrameReader } from "../../protocol/frames.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import { type SaslClient, SaslFailure } from "../../protocol/sasl/exchange.js";
-import { ResponseSplitter } from "./response-splitter.js";
+import type { SaslSettings } from "../../config/security/mechanisms/mechanism.ts";
+import { type Clock, type Connection, type ConnectionHandler, NetworkError } from "../../ports/index.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import { decodeResponse, encodeRequest, FrameReader } from "../../protocol/frames.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import { type SaslClient, SaslFailure } from "../../protocol/sasl/exchange.ts";
+import { ResponseSplitter } from "./response-splitter.ts";
 
 const HANDSHAKE_VERSION = 1;
 const AUTHENTICATE_VERSION = 1;

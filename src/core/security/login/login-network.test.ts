@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes } from "../../base/bytes.js";
-import { PeerLink } from "../../client/peer-link.js";
-import { ListenerValues } from "../../config/listener-values.js";
-import { PLAIN } from "../../config/security/mechanisms/passwords.js";
-import type { Connection, ConnectionHandler, Network } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { FrontBench, type TestClient } from "../../server/front/front.test.support.js";
-import { LoginNetwork } from "./login-network.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { PeerLink } from "../../client/peer-link.ts";
+import { ListenerValues } from "../../config/listener-values.ts";
+import { PLAIN } from "../../config/security/mechanisms/passwords.ts";
+import type { Connection, ConnectionHandler, Network } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { FrontBench, type TestClient } from "../../server/front/front.test.support.ts";
+import { LoginNetwork } from "./login-network.ts";
 
 const JAAS = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const PROPERTIES = {

@@ -1,7 +1,7 @@
-import type { LoginPorts, SaslSettings } from "../../config/security/mechanisms/mechanism.js";
-import type { Connection, ConnectionHandler, ListenHandler, Network, NetworkListener } from "../../ports/index.js";
-import type { SaslClient } from "../../protocol/sasl/exchange.js";
-import { LoginConnection } from "./login-connection.js";
+import type { LoginPorts, SaslSettings } from "../../config/security/mechanisms/mechanism.ts";
+import type { Connection, ConnectionHandler, ListenHandler, Network, NetworkListener } from "../../ports/index.ts";
+import type { SaslClient } from "../../protocol/sasl/exchange.ts";
+import { LoginConnection } from "./login-connection.ts";
 
 /** How connections to other nodes are encrypted and authenticated. */
 export interface PeerSecurity {

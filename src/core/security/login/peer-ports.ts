@@ -1,9 +1,9 @@
-import type { BrokerNames } from "../../config/catalogue.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { peerLogin, usesSasl, usesTls } from "../../config/security/login-settings.js";
-import { findMechanism } from "../../config/security/mechanisms/registry.js";
-import type { Ports } from "../../ports/index.js";
-import { LoginNetwork } from "./login-network.js";
+import type { BrokerNames } from "../../config/catalogue.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { peerLogin, usesSasl, usesTls } from "../../config/security/login-settings.ts";
+import { findMechanism } from "../../config/security/mechanisms/registry.ts";
+import type { Ports } from "../../ports/index.ts";
+import { LoginNetwork } from "./login-network.ts";
 
 /**
  * Returns ports for connections to other brokers, with the security protocol of the inter-broker

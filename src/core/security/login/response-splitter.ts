@@ -1,4 +1,4 @@
-import { readInt32 } from "../../base/bytes.js";
+import { readInt32 } from "../../base/bytes.ts";
 
 /** Size of a response's length and correlation id, in bytes. */
 const HEADER_BYTES = 8;

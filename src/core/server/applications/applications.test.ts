@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClientFailure, FailureSeries, MAX_INCIDENTS } from "./failure-series.js";
+import { type ClientFailure, FailureSeries, MAX_INCIDENTS } from "./failure-series.ts";
 
 const HOUR_MS = 3_600_000;
 const DENIAL: ClientFailure = {

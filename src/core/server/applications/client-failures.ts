@@ -1,14 +1,14 @@
-import { AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import type { Clock, LogFields } from "../../ports/index.js";
-import { type ApiName, Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { AuthorizedClient } from "../../security/authorizer.js";
-import type { Rule } from "../../security/authorizer-rules.js";
-import { principalText } from "../../security/principal.js";
-import { isOwnSoftware } from "../clients/own-requests.js";
-import type { Request } from "../front/request.js";
-import { type ClientFailure, clip, type FailureCause, FailureSeries } from "./failure-series.js";
-import { describeOutdatedClient, OUTDATED_CLIENT_ADVICE, OUTDATED_CLIENT_MESSAGE } from "./outdated-clients.js";
+import { AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import type { Clock, LogFields } from "../../ports/index.ts";
+import { type ApiName, Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { AuthorizedClient } from "../../security/authorizer.ts";
+import type { Rule } from "../../security/authorizer-rules.ts";
+import { principalText } from "../../security/principal.ts";
+import { isOwnSoftware } from "../clients/own-requests.ts";
+import type { Request } from "../front/request.ts";
+import { type ClientFailure, clip, type FailureCause, FailureSeries } from "./failure-series.ts";
+import { describeOutdatedClient, OUTDATED_CLIENT_ADVICE, OUTDATED_CLIENT_MESSAGE } from "./outdated-clients.ts";
 
 type Sender = { readonly caller: AuthorizedClient } & Partial<Pick<Request, "api" | "clientId" | "connection">>;
 

@@ -1,9 +1,9 @@
 // Judges a group whose consumers ran under another coordinator, by the little that is stored. All times are in ms.
 
-import type { Group } from "../../groups/group.js";
-import type { CommittedOffset } from "../../groups/offsets/table.js";
-import type { GroupVerdict } from "./group-verdict.js";
-import { COMMIT_DELAY_MS } from "./member-changes.js";
+import type { Group } from "../../groups/group.ts";
+import type { CommittedOffset } from "../../groups/offsets/table.ts";
+import type { GroupVerdict } from "./group-verdict.ts";
+import { COMMIT_DELAY_MS } from "./member-changes.ts";
 
 type StoredOffset = Pick<CommittedOffset, "offset" | "commitTimestampMs">;
 export type StoredOffsets = Iterable<[string, Iterable<[number, StoredOffset]>]>;

@@ -1,4 +1,4 @@
-import type { Clock } from "../../ports/index.js";
+import type { Clock } from "../../ports/index.ts";
 
 /** A series is an incident once it has lasted this long, with failures in five different seconds. Times are in ms. */
 const MIN_SPAN_MS = 10_000;

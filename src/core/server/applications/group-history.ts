@@ -1,7 +1,7 @@
 // The bounded window of a group's past that `judgeGroup` reads. All times are monotonic, in ms.
 
-import { nameOf } from "../../base/topic-partition.js";
-import { evictionsSince, evictionWindowMs } from "./member-changes.js";
+import { nameOf } from "../../base/topic-partition.ts";
+import { evictionsSince, evictionWindowMs } from "./member-changes.ts";
 
 /** Largest lag that may consist of transaction markers. */
 export const MARKER_LAG = 2;

@@ -8,7 +8,7 @@ import {
   type PartitionHistory,
   type Pause,
   stalledMsOf,
-} from "./group-history.js";
+} from "./group-history.ts";
 import {
   assignsItself,
   evictionsSince,
@@ -20,7 +20,7 @@ import {
   orderlyEnd,
   periodOf,
   surplusRestarts,
-} from "./member-changes.js";
+} from "./member-changes.ts";
 
 /** Shortest time for which records may wait for a commit. */
 export const MIN_PATIENCE_MS = 15_000;

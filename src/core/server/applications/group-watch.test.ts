@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
-import { type Api, Apis } from "../../protocol/apis.js";
-import { GroupHistory, type LogBounds } from "./group-history.js";
-import { GroupWatch, MAX_WATCHED } from "./group-watch.js";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
+import { GroupHistory, type LogBounds } from "./group-history.ts";
+import { GroupWatch, MAX_WATCHED } from "./group-watch.ts";
 
 // What takes too long for a recorded trace, or concerns the coordinator itself.
 

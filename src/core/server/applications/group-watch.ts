@@ -1,12 +1,12 @@
-import type { Group } from "../../groups/group.js";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { OWN_CLIENT } from "../clients/own-requests.js";
-import type { Request } from "../front/request.js";
-import { MIN_ABSENCE_MS, presumeDead, type StoredGroup, type StoredOffsets } from "./dead-groups.js";
-import { GroupHistory, LATE_MS, type Leave, type LogBounds, type PartitionLook } from "./group-history.js";
-import { type GroupVerdict, isAboutRetention, judgeGroup } from "./group-verdict.js";
-import { assignsItself, hasRun } from "./member-changes.js";
+import type { Group } from "../../groups/group.ts";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { OWN_CLIENT } from "../clients/own-requests.ts";
+import type { Request } from "../front/request.ts";
+import { MIN_ABSENCE_MS, presumeDead, type StoredGroup, type StoredOffsets } from "./dead-groups.ts";
+import { GroupHistory, LATE_MS, type Leave, type LogBounds, type PartitionLook } from "./group-history.ts";
+import { type GroupVerdict, isAboutRetention, judgeGroup } from "./group-verdict.ts";
+import { assignsItself, hasRun } from "./member-changes.ts";
 
 /** Shortest time between two looks at all groups. All times are in ms. */
 const ROUND_MS = 2_000;

@@ -1,6 +1,6 @@
 // Reads evictions, restarts and schedules from a group's joins and leaves. All times are in ms.
 
-import type { GroupHistory, Join, Look, MemberChange } from "./group-history.js";
+import type { GroupHistory, Join, Look, MemberChange } from "./group-history.ts";
 
 /** Time that a member may need from its first request until it counts. */
 export const JOINING_MS = 1_000;

@@ -1,12 +1,12 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import type { Ports } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { firstRetainedOffset } from "../../storage/deletion/retention-forecast.js";
-import { sizeAndAgeOf } from "../../storage/deletion/retention-limits.js";
-import type { Log } from "../../storage/log.js";
-import { BrokerLinks } from "../../transactions/broker-links.js";
-import type { LogBounds } from "./group-history.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { Ports } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { firstRetainedOffset } from "../../storage/deletion/retention-forecast.ts";
+import { sizeAndAgeOf } from "../../storage/deletion/retention-limits.ts";
+import type { Log } from "../../storage/log.ts";
+import { BrokerLinks } from "../../transactions/broker-links.ts";
+import type { LogBounds } from "./group-history.ts";
 
 /** Share of its retention after which a record is about to expire. */
 const EXPIRING_SHARE = 0.75;

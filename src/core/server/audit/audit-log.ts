@@ -1,12 +1,12 @@
-import type { MetadataImage } from "../../metadata/image.js";
-import type { AuditSink, Clock } from "../../ports/index.js";
-import type { Api, ApiName } from "../../protocol/apis.js";
-import { errorName } from "../../protocol/errors.js";
-import { type KafkaPrincipal, principalText } from "../../security/principal.js";
-import type { Request } from "../front/request.js";
-import type { RequestContext } from "../front/request-context.js";
-import { type Change, changesIn } from "./changes.js";
-import { DIRECT_CHANGES } from "./direct-changes.js";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { AuditSink, Clock } from "../../ports/index.ts";
+import type { Api, ApiName } from "../../protocol/apis.ts";
+import { errorName } from "../../protocol/errors.ts";
+import { type KafkaPrincipal, principalText } from "../../security/principal.ts";
+import type { Request } from "../front/request.ts";
+import type { RequestContext } from "../front/request-context.ts";
+import { type Change, changesIn } from "./changes.ts";
+import { DIRECT_CHANGES } from "./direct-changes.ts";
 
 /** Length to which text from clients is cut. */
 const MAX_TEXT_CHARS = 1000;

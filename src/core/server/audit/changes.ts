@@ -1,7 +1,7 @@
-import { type Acl, aclText } from "../../metadata/acls.js";
-import { ConfigResource } from "../../metadata/image.js";
-import type { Api, ApiName, Apis, ResponseOf } from "../../protocol/apis.js";
-import type { Value } from "../../protocol/schema.js";
+import { type Acl, aclText } from "../../metadata/acls.ts";
+import { ConfigResource } from "../../metadata/image.ts";
+import type { Api, ApiName, Apis, ResponseOf } from "../../protocol/apis.ts";
+import type { Value } from "../../protocol/schema.ts";
 
 /** One thing that a request asked to change. It never contains a config's value, which may be secret. */
 export interface Change {

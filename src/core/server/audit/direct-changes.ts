@@ -1,7 +1,7 @@
 // The changes that a coordinator, a broker or the quorum makes without the controller.
 
-import type { MetadataImage } from "../../metadata/image.js";
-import { type Change, change, type Describers } from "./changes.js";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { type Change, change, type Describers } from "./changes.ts";
 
 interface Result {
   readonly errorCode: number;

@@ -1,12 +1,12 @@
-import type { ControllerChannel } from "../../client/controller-channel.js";
-import { ConfigResource } from "../../metadata/image.js";
-import { RETENTION_HOLD } from "../../metadata/retention-hold.js";
-import type { Ports, Timer } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { exceedsRetention, type SizeAndAge, sizeAndAgeOf } from "../../storage/deletion/retention-limits.js";
-import type { Log } from "../../storage/log.js";
+import type { ControllerChannel } from "../../client/controller-channel.ts";
+import { ConfigResource } from "../../metadata/image.ts";
+import { RETENTION_HOLD } from "../../metadata/retention-hold.ts";
+import type { Ports, Timer } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { exceedsRetention, type SizeAndAge, sizeAndAgeOf } from "../../storage/deletion/retention-limits.ts";
+import type { Log } from "../../storage/log.ts";
 
 const RETRY_MS = 1000;
 /** With the same limits, Apache Kafka would have deleted what exceeds them by this time or this factor. */

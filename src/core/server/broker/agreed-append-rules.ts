@@ -1,9 +1,9 @@
-import { majorityView } from "../../base/majority.js";
-import { GUARDED_CONFIGS } from "../../config/guarded-configs.js";
-import type { Overrides } from "../../config/settings.js";
-import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.js";
-import type { RetentionDefaults } from "../../protocol/messages/63-broker-heartbeat.js";
-import type { ValidationRules } from "../../protocol/records/validate.js";
+import { majorityView } from "../../base/majority.ts";
+import { GUARDED_CONFIGS } from "../../config/guarded-configs.ts";
+import type { Overrides } from "../../config/settings.ts";
+import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.ts";
+import type { RetentionDefaults } from "../../protocol/messages/63-broker-heartbeat.ts";
+import type { ValidationRules } from "../../protocol/records/validate.ts";
 
 export const TIMESTAMP_TYPES = ["CreateTime", "LogAppendTime"] as const;
 

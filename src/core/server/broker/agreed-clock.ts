@@ -1,6 +1,6 @@
-import { majorityView } from "../../base/majority.js";
-import { comparableTimeMs } from "../../metadata/controller/broker-clocks.js";
-import type { Clock } from "../../ports/index.js";
+import { majorityView } from "../../base/majority.ts";
+import { comparableTimeMs } from "../../metadata/controller/broker-clocks.ts";
+import type { Clock } from "../../ports/index.ts";
 
 /** Difference up to which this broker's clock counts as the other brokers' clock, in ms. */
 export const CLOCK_SLACK_MS = 1000;

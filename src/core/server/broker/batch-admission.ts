@@ -1,6 +1,6 @@
-import { ENTRY_BYTES, type StateAdmission } from "../../config/memory/state-kinds.js";
-import type { Log } from "../../storage/log.js";
-import { isTransactionalBatch } from "./transactional-appends.js";
+import { ENTRY_BYTES, type StateAdmission } from "../../config/memory/state-kinds.ts";
+import type { Log } from "../../storage/log.ts";
+import { isTransactionalBatch } from "./transactional-appends.ts";
 
 /** Number of aborted transactions below which a partition is not what fills the memory. */
 const FEW_ABORTED = 1000;

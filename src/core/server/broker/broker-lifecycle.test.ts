@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ControllerChannel } from "../../client/controller-channel.js";
-import type { CallHandler } from "../../client/peer-link.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { emptyImage, type MetadataImage } from "../../metadata/image.js";
-import type { Api } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { BrokerRegistrationRequest } from "../../protocol/messages/62-broker-registration.js";
-import type { BrokerHeartbeatRequest } from "../../protocol/messages/63-broker-heartbeat.js";
-import { TestPorts } from "../../storage/testing/ports.js";
-import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.js";
+import type { ControllerChannel } from "../../client/controller-channel.ts";
+import type { CallHandler } from "../../client/peer-link.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { emptyImage, type MetadataImage } from "../../metadata/image.ts";
+import type { Api } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { BrokerRegistrationRequest } from "../../protocol/messages/62-broker-registration.ts";
+import type { BrokerHeartbeatRequest } from "../../protocol/messages/63-broker-heartbeat.ts";
+import { TestPorts } from "../../storage/testing/ports.ts";
+import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.ts";
 
 const NUMBERS: Readonly<Record<string, number>> = {
   "broker.session.timeout.ms": 9000,

@@ -1,17 +1,17 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { ControllerChannel } from "../../client/controller-channel.js";
-import type { NoResponse } from "../../client/peer-link.js";
-import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
-import type { ReplicaReport } from "../../metadata/controller/replica-evidence.js";
-import { SUPPORTED_FEATURES, supportsCordonedDirectories, unsupportedFeatures } from "../../metadata/feature-levels.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { LogDirectoryInfo } from "../../storage/log-manager.js";
-import type { RoomReporter } from "../state/room-report.js";
-import { ClockCheck } from "./clock-check.js";
-import type { RetentionAgreement } from "./retention-agreement.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { ControllerChannel } from "../../client/controller-channel.ts";
+import type { NoResponse } from "../../client/peer-link.ts";
+import type { ListenerConfig, NodeConfig } from "../../config/node-config.ts";
+import type { ReplicaReport } from "../../metadata/controller/replica-evidence.ts";
+import { SUPPORTED_FEATURES, supportsCordonedDirectories, unsupportedFeatures } from "../../metadata/feature-levels.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { LogDirectoryInfo } from "../../storage/log-manager.ts";
+import type { RoomReporter } from "../state/room-report.ts";
+import { ClockCheck } from "./clock-check.ts";
+import type { RetentionAgreement } from "./retention-agreement.ts";
 
 /** Heartbeat interval while the broker waits for a state change, in ms. */
 const EAGER_INTERVAL_MS = 10;

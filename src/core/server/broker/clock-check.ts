@@ -1,5 +1,5 @@
-import { CLOCK_TOLERANCE_MS, ClockVerdict, comparableTimeMs } from "../../metadata/controller/broker-clocks.js";
-import type { Ports } from "../../ports/index.js";
+import { CLOCK_TOLERANCE_MS, ClockVerdict, comparableTimeMs } from "../../metadata/controller/broker-clocks.ts";
+import type { Ports } from "../../ports/index.ts";
 
 /**
  * Decides whether this broker's wall clock may be used to delete old data. Followers delete what

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { FrontBench, type TestClient } from "../front/front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { FrontBench, type TestClient } from "../front/front.test.support.ts";
 
 /** Minimum number of records for a batch to be validated in the worker thread. */
 const LARGE = 101;

@@ -1,15 +1,15 @@
-import { awakeTimers } from "../../base/awake-time.js";
-import type { Timer, TimerTask } from "../../ports/index.js";
-import type { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { CheckSettings } from "../../protocol/records/batch-checks.js";
-import { estimateBatchLoad } from "../../protocol/records/batch-load.js";
-import type { CheckedBatch } from "../../protocol/records/validate.js";
-import type { AppendOperation, AppendPart } from "../../replication/operations/append-operation.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { type CheckResult, checkBatches } from "../../storage/jobs/check-batches.js";
-import type { JobListener, JobQueue, QueuedJob } from "../../storage/jobs/job-queue.js";
-import type { ConnectionObserver, Request } from "../front/request.js";
+import { awakeTimers } from "../../base/awake-time.ts";
+import type { Timer, TimerTask } from "../../ports/index.ts";
+import type { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { CheckSettings } from "../../protocol/records/batch-checks.ts";
+import { estimateBatchLoad } from "../../protocol/records/batch-load.ts";
+import type { CheckedBatch } from "../../protocol/records/validate.ts";
+import type { AppendOperation, AppendPart } from "../../replication/operations/append-operation.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { type CheckResult, checkBatches } from "../../storage/jobs/check-batches.ts";
+import type { JobListener, JobQueue, QueuedJob } from "../../storage/jobs/job-queue.ts";
+import type { ConnectionObserver, Request } from "../front/request.ts";
 
 type ProduceRequest = Request<typeof Apis.Produce>;
 

@@ -1,9 +1,9 @@
-import type { ControllerChannel } from "../../client/controller-channel.js";
-import type { CallHandler, NoResponse } from "../../client/peer-link.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { Ports, TimerTask } from "../../ports/index.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import type { ControllerChannel } from "../../client/controller-channel.ts";
+import type { CallHandler, NoResponse } from "../../client/peer-link.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { Ports, TimerTask } from "../../ports/index.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 
 /** Callbacks for a producer id request. Exactly one of them is called, once. */
 export interface ProducerIdReceiver {

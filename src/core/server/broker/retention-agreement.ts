@@ -1,29 +1,29 @@
-import { majorityView } from "../../base/majority.js";
-import { agreedValue, GUARDED_CONFIGS, type Guard } from "../../config/guarded-configs.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { LogConfig } from "../../config/settings.js";
-import { fileTopicDefaults, type Overrides } from "../../config/settings.js";
-import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.js";
-import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import { readNote } from "../../metadata/undo-notes.js";
-import type { Ports } from "../../ports/index.js";
+import { majorityView } from "../../base/majority.ts";
+import { agreedValue, GUARDED_CONFIGS, type Guard } from "../../config/guarded-configs.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { LogConfig } from "../../config/settings.ts";
+import { fileTopicDefaults, type Overrides } from "../../config/settings.ts";
+import { CLOCK_TOLERANCE_MS } from "../../metadata/controller/broker-clocks.ts";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import { readNote } from "../../metadata/undo-notes.ts";
+import type { Ports } from "../../ports/index.ts";
 import type {
   BrokerHeartbeatResponse,
   RetentionDefaults,
   Witness,
-} from "../../protocol/messages/63-broker-heartbeat.js";
-import type { ValidationRules } from "../../protocol/records/validate.js";
+} from "../../protocol/messages/63-broker-heartbeat.ts";
+import type { ValidationRules } from "../../protocol/records/validate.ts";
 import {
   type RetainedLog,
   type RetentionLimits,
   type RetentionSource,
   type SizeAndAge,
   sizeAndAgeOf,
-} from "../../storage/deletion/retention-limits.js";
-import { AgreedAppendRules, TIMESTAMP_TYPES } from "./agreed-append-rules.js";
-import { AgreedClock, CLOCK_SLACK_MS } from "./agreed-clock.js";
-import { electorateOf, judgesOf, MIN_JUDGES } from "./retention-judges.js";
+} from "../../storage/deletion/retention-limits.ts";
+import { AgreedAppendRules, TIMESTAMP_TYPES } from "./agreed-append-rules.ts";
+import { AgreedClock, CLOCK_SLACK_MS } from "./agreed-clock.ts";
+import { electorateOf, judgesOf, MIN_JUDGES } from "./retention-judges.ts";
 
 /** This broker's clocks when it sent a heartbeat. */
 interface Question {

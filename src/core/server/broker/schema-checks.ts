@@ -1,7 +1,7 @@
-import { ConfigResource, type ConfigsImage, type MetadataImage } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { CheckedBatch } from "../../protocol/records/validate.js";
-import type { AppendPart } from "../../replication/operations/append-operation.js";
+import { ConfigResource, type ConfigsImage, type MetadataImage } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { CheckedBatch } from "../../protocol/records/validate.ts";
+import type { AppendPart } from "../../replication/operations/append-operation.ts";
 
 /** Why a batch is not appended. */
 export type Rejection = Pick<CheckedBatch, "error" | "message" | "recordErrors">;

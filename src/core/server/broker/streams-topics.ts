@@ -1,7 +1,7 @@
-import type { InternalTopic } from "../../groups/streams/topology.js";
-import type { Clock } from "../../ports/index.js";
-import type { Request } from "../front/request.js";
-import type { TopicCreation } from "./topic-creation.js";
+import type { InternalTopic } from "../../groups/streams/topology.ts";
+import type { Clock } from "../../ports/index.ts";
+import type { Request } from "../front/request.ts";
+import type { TopicCreation } from "./topic-creation.ts";
 
 const UNSET = -1;
 

@@ -1,10 +1,10 @@
-import type { MetadataImage } from "../../metadata/image.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import { describeTieredTopics } from "../../metadata/tiered-topics.js";
-import { DiskError, type Ports } from "../../ports/index.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import type { TierManager } from "../../replication/tiers/tier-manager.js";
-import type { LogManager } from "../../storage/log-manager.js";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import { describeTieredTopics } from "../../metadata/tiered-topics.ts";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import type { TierManager } from "../../replication/tiers/tier-manager.ts";
+import type { LogManager } from "../../storage/log-manager.ts";
 
 // Without tiered storage, loading a log raises its start offset to the first local segment. A tiered
 // topic would lose its remote records that way, so the broker refuses it before any log is loaded.

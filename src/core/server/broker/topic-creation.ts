@@ -1,19 +1,19 @@
-import { awakeMs } from "../../base/awake-time.js";
-import { saturateInt16 } from "../../base/bytes.js";
-import type { ControllerChannel } from "../../client/controller-channel.js";
-import type { CallHandler, NoResponse } from "../../client/peer-link.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { internalTopicSpec } from "../../metadata/coordinator-types.js";
-import type { MetadataDelta } from "../../metadata/delta.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { MetadataPublisher } from "../../metadata/loader.js";
-import type { Logger, Ports } from "../../ports/index.js";
-import { Apis, type RequestOf, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.js";
-import { type ForwardedCall, forwardOnBehalf } from "../front/forwarding.js";
-import type { Request } from "../front/request.js";
-import type { ServerMetrics } from "../front/server-metrics.js";
-import { ANY_BROKER, TOPIC_WAIT_MS, TopicWaits } from "./topic-waits.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import { saturateInt16 } from "../../base/bytes.ts";
+import type { ControllerChannel } from "../../client/controller-channel.ts";
+import type { CallHandler, NoResponse } from "../../client/peer-link.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { internalTopicSpec } from "../../metadata/coordinator-types.ts";
+import type { MetadataDelta } from "../../metadata/delta.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { MetadataPublisher } from "../../metadata/loader.ts";
+import type { Logger, Ports } from "../../ports/index.ts";
+import { Apis, type RequestOf, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.ts";
+import { type ForwardedCall, forwardOnBehalf } from "../front/forwarding.ts";
+import type { Request } from "../front/request.ts";
+import type { ServerMetrics } from "../front/server-metrics.ts";
+import { ANY_BROKER, TOPIC_WAIT_MS, TopicWaits } from "./topic-waits.ts";
 
 type CreatableTopic = NonNullable<RequestOf<typeof Apis.CreateTopics>["topics"]>[number] & { readonly name: string };
 

@@ -1,6 +1,6 @@
-import { awakeTimers } from "../../base/awake-time.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Loop, Ports, Timer, Timers, TimerTask, TurnTask } from "../../ports/index.js";
+import { awakeTimers } from "../../base/awake-time.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Loop, Ports, Timer, Timers, TimerTask, TurnTask } from "../../ports/index.ts";
 
 /**
  * Maximum wait for a topic, in ms. Most topics are created within a tenth of this time, and a

@@ -1,12 +1,12 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import type { Clock } from "../../ports/index.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { BATCH_HEADER_BYTES, isTransactional, magic } from "../../protocol/records/batch.js";
-import type { AppendOperation, AppendPart } from "../../replication/operations/append-operation.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { admit, type PartitionErrorLookup, type Verifier } from "../../transactions/verifier.js";
-import type { ClientConnection } from "../front/request.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import type { Clock } from "../../ports/index.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import { BATCH_HEADER_BYTES, isTransactional, magic } from "../../protocol/records/batch.ts";
+import type { AppendOperation, AppendPart } from "../../replication/operations/append-operation.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { admit, type PartitionErrorLookup, type Verifier } from "../../transactions/verifier.ts";
+import type { ClientConnection } from "../front/request.ts";
 
 /** First version of Produce that adds partitions to the transaction implicitly. */
 const ADDS_PARTITIONS_FROM = 12;

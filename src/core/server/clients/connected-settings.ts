@@ -1,12 +1,12 @@
-import { Apis } from "../../protocol/apis.js";
-import type { ProduceRequest } from "../../protocol/messages/00-produce.js";
-import type { DescribeClusterResponse } from "../../protocol/messages/60-describe-cluster.js";
-import { NO_PRODUCER_ID, producerEpoch, producerId } from "../../protocol/records/batch.js";
-import { principalText } from "../../security/principal.js";
-import type { ClientConnection, ConnectionObserver, Request } from "../front/request.js";
-import type { ClientUse } from "../health/client-findings.js";
-import { firstBatch, ObservedSettings } from "./observed-settings.js";
-import { isOwnRequest } from "./own-requests.js";
+import { Apis } from "../../protocol/apis.ts";
+import type { ProduceRequest } from "../../protocol/messages/00-produce.ts";
+import type { DescribeClusterResponse } from "../../protocol/messages/60-describe-cluster.ts";
+import { NO_PRODUCER_ID, producerEpoch, producerId } from "../../protocol/records/batch.ts";
+import { principalText } from "../../security/principal.ts";
+import type { ClientConnection, ConnectionObserver, Request } from "../front/request.ts";
+import type { ClientUse } from "../health/client-findings.ts";
+import { firstBatch, ObservedSettings } from "./observed-settings.ts";
+import { isOwnRequest } from "./own-requests.ts";
 
 type ConnectionReport = NonNullable<DescribeClusterResponse["clients"]>["connections"][number];
 

@@ -1,10 +1,10 @@
-import { Apis } from "../../protocol/apis.js";
-import type { ProduceRequest } from "../../protocol/messages/00-produce.js";
-import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
-import type { JoinGroupRequest } from "../../protocol/messages/11-join-group.js";
-import type { TxnOffsetCommitRequest } from "../../protocol/messages/28-txn-offset-commit.js";
-import { BATCH_HEADER_BYTES, NO_PRODUCER_ID, producerId } from "../../protocol/records/batch.js";
-import type { Request } from "../front/request.js";
+import { Apis } from "../../protocol/apis.ts";
+import type { ProduceRequest } from "../../protocol/messages/00-produce.ts";
+import type { FetchRequest } from "../../protocol/messages/01-fetch.ts";
+import type { JoinGroupRequest } from "../../protocol/messages/11-join-group.ts";
+import type { TxnOffsetCommitRequest } from "../../protocol/messages/28-txn-offset-commit.ts";
+import { BATCH_HEADER_BYTES, NO_PRODUCER_ID, producerId } from "../../protocol/records/batch.ts";
+import type { Request } from "../front/request.ts";
 
 /** The settings of a client that its requests have revealed. */
 export class ObservedSettings {

@@ -1,7 +1,7 @@
-import { Apis } from "../../protocol/apis.js";
-import { OWN_SOFTWARE, TOOL_CLIENT_ID } from "../../protocol/messages/18-api-versions.js";
-import { REGISTRY_CLIENT } from "../../replication/conditional-append.js";
-import type { ClientConnection, Request } from "../front/request.js";
+import { Apis } from "../../protocol/apis.ts";
+import { OWN_SOFTWARE, TOOL_CLIENT_ID } from "../../protocol/messages/18-api-versions.ts";
+import { REGISTRY_CLIENT } from "../../replication/conditional-append.ts";
+import type { ClientConnection, Request } from "../front/request.ts";
 
 /**
  * Client ids of brokers, quorum members and Holdfast's own tools. These clients are affected only

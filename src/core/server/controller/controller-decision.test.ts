@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 test("a request with a timeout of 0 fails with REQUEST_TIMED_OUT and changes nothing", () => {
   const bench = new FrontBench();

@@ -1,13 +1,13 @@
-import type { ControllerHandler } from "../../metadata/controller/handler.js";
-import type { ApiError } from "../../metadata/controller/options.js";
-import type { Api } from "../../protocol/apis.js";
-import { errorResponse } from "../../protocol/error-response.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
-import { callerText } from "../front/access.js";
-import { type Handler, handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { ControllerScope } from "../front/scope.js";
+import type { ControllerHandler } from "../../metadata/controller/handler.ts";
+import type { ApiError } from "../../metadata/controller/options.ts";
+import type { Api } from "../../protocol/apis.ts";
+import { errorResponse } from "../../protocol/error-response.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { callerText } from "../front/access.ts";
+import { type Handler, handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { ControllerScope } from "../front/scope.ts";
 
 /** Time limit for committing a decision if the request has no timeout, in ms. */
 const TIMEOUT_MS = 30_000;

@@ -1,7 +1,7 @@
-import type { MetadataDelta } from "../../metadata/delta.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { MetadataPublisher } from "../../metadata/loader.js";
-import { isUncleanElection } from "../../metadata/partition.js";
+import type { MetadataDelta } from "../../metadata/delta.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { MetadataPublisher } from "../../metadata/loader.ts";
+import { isUncleanElection } from "../../metadata/partition.ts";
 
 /** Counts unclean leader elections. */
 export class ElectionCounter implements MetadataPublisher {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Controller } from "../../metadata/controller.js";
-import { type ConnectionHandler, NetworkError } from "../../ports/index.js";
-import { TestPorts } from "../../storage/testing/ports.js";
-import type { ClientConnection, ConnectionObserver } from "../front/request.js";
-import { FailureDetector } from "./failure-detector.js";
+import type { Controller } from "../../metadata/controller.ts";
+import { type ConnectionHandler, NetworkError } from "../../ports/index.ts";
+import { TestPorts } from "../../storage/testing/ports.ts";
+import type { ClientConnection, ConnectionObserver } from "../front/request.ts";
+import { FailureDetector } from "./failure-detector.ts";
 
 /** A failure detector under test. The test accepts or refuses its connections. */
 class Bench {

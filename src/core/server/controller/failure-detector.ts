@@ -1,5 +1,5 @@
-import type { Controller } from "../../metadata/controller.js";
-import type { BrokerRegistration, Endpoint } from "../../metadata/image.js";
+import type { Controller } from "../../metadata/controller.ts";
+import type { BrokerRegistration, Endpoint } from "../../metadata/image.ts";
 import type {
   Connection,
   ConnectionHandler,
@@ -8,8 +8,8 @@ import type {
   Timer,
   TimerTask,
   TurnTask,
-} from "../../ports/index.js";
-import type { ClientConnection, ConnectionObserver } from "../front/request.js";
+} from "../../ports/index.ts";
+import type { ClientConnection, ConnectionObserver } from "../front/request.ts";
 
 /**
  * Maximum time to wait for pending probes before fencing a dead broker, in ms. The wait allows

@@ -1,8 +1,8 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
-import type { Request, Responder } from "../front/request.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { Request, Responder } from "../front/request.ts";
 
 type Envelope = Request<typeof Apis.Envelope>;
 type Response = Input<(typeof Apis.Envelope)["response"]>;

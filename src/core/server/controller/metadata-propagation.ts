@@ -1,6 +1,6 @@
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Timer, Timers } from "../../ports/index.js";
-import type { HighWatermarkListener } from "../../raft/fetch-service.js";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Timer, Timers } from "../../ports/index.ts";
+import type { HighWatermarkListener } from "../../raft/fetch-service.ts";
 
 /** Maximum time to wait for the brokers, in ms. */
 export const PROPAGATION_WAIT_MS = 1000;

@@ -1,7 +1,7 @@
-import { fatal } from "../../base/containment.js";
-import type { Api } from "../../protocol/apis.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { Handler } from "../front/handler.js";
+import { fatal } from "../../base/containment.ts";
+import type { Api } from "../../protocol/apis.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { Handler } from "../front/handler.ts";
 
 /** Returns the handler of an API that the quorum itself serves. */
 export function servedByQuorum(api: Api): Handler {

@@ -1,10 +1,10 @@
-import { type MajorityView, majorityView } from "../../base/majority.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { fileTopicDefaults } from "../../config/settings.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Retention } from "../../metadata/shortening.js";
-import type { Clock } from "../../ports/index.js";
-import type { BrokerHeartbeatRequest, Witness } from "../../protocol/messages/63-broker-heartbeat.js";
+import { type MajorityView, majorityView } from "../../base/majority.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { fileTopicDefaults } from "../../config/settings.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Retention } from "../../metadata/shortening.ts";
+import type { Clock } from "../../ports/index.ts";
+import type { BrokerHeartbeatRequest, Witness } from "../../protocol/messages/63-broker-heartbeat.ts";
 
 /**
  * Passes each broker's clock and retention configs on to the others, which compare them with their

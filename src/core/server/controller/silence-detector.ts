@@ -1,10 +1,10 @@
-import { LivenessProbe, StallDetector } from "../../client/liveness-probe.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { Controller } from "../../metadata/controller.js";
-import type { BrokerRegistration, Endpoint, MetadataImage } from "../../metadata/image.js";
-import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
-import { type LivenessTimes, livenessTimes } from "../../raft/liveness-times.js";
-import type { RaftNode } from "../../raft/raft-node.js";
+import { LivenessProbe, StallDetector } from "../../client/liveness-probe.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { Controller } from "../../metadata/controller.ts";
+import type { BrokerRegistration, Endpoint, MetadataImage } from "../../metadata/image.ts";
+import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.ts";
+import { type LivenessTimes, livenessTimes } from "../../raft/liveness-times.ts";
+import type { RaftNode } from "../../raft/raft-node.ts";
 
 /**
  * Feature that a broker lists in its ApiVersions response if it steps down as leader on losing

@@ -1,14 +1,14 @@
 // The active controller's decisions about delegation tokens (Kafka: DelegationTokenControlManager).
 
-import { randomUuid } from "../../base/uuid.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { HandlerScope } from "../../metadata/controller/handler.js";
-import type { ControllerDecision } from "../../metadata/controller/options.js";
-import type { DelegationTokenRecord } from "../../metadata/records.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import type { TokenSecrets } from "../../security/delegation-tokens.js";
-import { type KafkaPrincipal, principalText } from "../../security/principal.js";
+import { randomUuid } from "../../base/uuid.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { HandlerScope } from "../../metadata/controller/handler.ts";
+import type { ControllerDecision } from "../../metadata/controller/options.ts";
+import type { DelegationTokenRecord } from "../../metadata/records.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import type { TokenSecrets } from "../../security/delegation-tokens.ts";
+import { type KafkaPrincipal, principalText } from "../../security/principal.ts";
 
 /** First metadata.version whose log can contain delegation tokens (3.6-IV2). */
 const MIN_TOKEN_METADATA_VERSION = 14;

@@ -1,11 +1,11 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import type { ControllerHandler } from "../../metadata/controller/handler.js";
-import type { Controller } from "../../metadata/controller.js";
-import type { DelegationTokenRecord } from "../../metadata/records.js";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { type MetadataPropagation, PROPAGATION_WAIT_MS } from "./metadata-propagation.js";
-import { isExpired, removal } from "./token-decisions.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { ControllerHandler } from "../../metadata/controller/handler.ts";
+import type { Controller } from "../../metadata/controller.ts";
+import type { DelegationTokenRecord } from "../../metadata/records.ts";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { type MetadataPropagation, PROPAGATION_WAIT_MS } from "./metadata-propagation.ts";
+import { isExpired, removal } from "./token-decisions.ts";
 
 const MAX_REMOVALS_PER_BATCH = 1000;
 const COMMIT_TIMEOUT_MS = 30_000;

@@ -1,16 +1,16 @@
 // The controller's handlers for the notes of `holdfast undo`. A repeated request changes nothing more.
 
-import { ZERO_UUID } from "../../base/uuid.js";
-import type { ControllerHandler, DecisionSteps, HandlerScope } from "../../metadata/controller/handler.js";
-import { createTopics, deleteTopics } from "../../metadata/controller/topics.js";
-import type { Controller } from "../../metadata/controller.js";
-import { noteRecords, outcomeSubject, readNote } from "../../metadata/undo-notes.js";
-import { expiryRecords, purgeRecords } from "../../metadata/undo-records.js";
-import type { Clock } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import type { ControllerCall } from "../front/private-call.js";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import type { ControllerHandler, DecisionSteps, HandlerScope } from "../../metadata/controller/handler.ts";
+import { createTopics, deleteTopics } from "../../metadata/controller/topics.ts";
+import type { Controller } from "../../metadata/controller.ts";
+import { noteRecords, outcomeSubject, readNote } from "../../metadata/undo-notes.ts";
+import { expiryRecords, purgeRecords } from "../../metadata/undo-records.ts";
+import type { Clock } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import type { ControllerCall } from "../front/private-call.ts";
 
 type Begin = ControllerCall<"beginRestore">["order"];
 type Result = { readonly errorCode?: number; readonly errorMessage?: string | null; readonly topicId?: string };

@@ -1,8 +1,8 @@
-import { describeDiskError } from "../../base/system-error.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { DiskError, Ports } from "../../ports/index.js";
-import type { LogDirectoryInfo, LogManager, LogManagerListener } from "../../storage/log-manager.js";
-import type { BrokerService } from "../broker/broker-service.js";
+import { describeDiskError } from "../../base/system-error.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { DiskError, Ports } from "../../ports/index.ts";
+import type { LogDirectoryInfo, LogManager, LogManagerListener } from "../../storage/log-manager.ts";
+import type { BrokerService } from "../broker/broker-service.ts";
 
 export interface DirectoryFailuresHost {
   /** Null until the node is assembled. */

@@ -1,7 +1,7 @@
-import { awakeMs } from "../../base/awake-time.js";
-import { type Disk, DiskError, type Ports } from "../../ports/index.js";
-import { removeFile } from "../../storage/deletion/files.js";
-import { OWN_FILES } from "../../storage/files/own-files.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import { type Disk, DiskError, type Ports } from "../../ports/index.ts";
+import { removeFile } from "../../storage/deletion/files.ts";
+import { OWN_FILES } from "../../storage/files/own-files.ts";
 
 export const PROBE_FILE: string = OWN_FILES.probe.name;
 /** The result of a probe that failed, or that is too late to be of use. */

@@ -1,12 +1,12 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
-import type { RaftNode } from "../../raft/raft-node.js";
-import type { DiskOperation } from "../../storage/files/forwarding-disk.js";
-import { DiskProbe, NO_LATENCY, PROBE_FILE, PROBE_TIMEOUT_MS } from "./disk-probe.js";
-import { PeerDisks } from "./peer-disks.js";
-import type { SlowOperation, TimedDisk } from "./timed-disk.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
+import type { RaftNode } from "../../raft/raft-node.ts";
+import type { DiskOperation } from "../../storage/files/forwarding-disk.ts";
+import { DiskProbe, NO_LATENCY, PROBE_FILE, PROBE_TIMEOUT_MS } from "./disk-probe.ts";
+import { PeerDisks } from "./peer-disks.ts";
+import type { SlowOperation, TimedDisk } from "./timed-disk.ts";
 
 const ROUND_MS = PROBE_TIMEOUT_MS;
 /** Number of consecutive rounds that must agree before the node steps aside, or first returns. */

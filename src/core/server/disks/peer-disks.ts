@@ -1,11 +1,11 @@
-import { PeerLink } from "../../client/peer-link.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { NodeAddress, Ports } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import type { RaftNode } from "../../raft/raft-node.js";
-import { portsToBrokers, portsToControllers } from "../../security/login/peer-ports.js";
-import { NO_LATENCY, PROBE_TIMEOUT_MS } from "./disk-probe.js";
+import { PeerLink } from "../../client/peer-link.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { NodeAddress, Ports } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import type { RaftNode } from "../../raft/raft-node.ts";
+import { portsToBrokers, portsToControllers } from "../../security/login/peer-ports.ts";
+import { NO_LATENCY, PROBE_TIMEOUT_MS } from "./disk-probe.ts";
 
 /** Factor by which a peer's disk must be faster than this node's. */
 const FASTER_FACTOR = 10;

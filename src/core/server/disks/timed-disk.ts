@@ -1,6 +1,6 @@
-import { awakeMs } from "../../base/awake-time.js";
-import type { DiskCompletion, DiskError, DiskFile, DiskReadCompletion, Ports } from "../../ports/index.js";
-import { type DiskOperation, ForwardingDisk, ForwardingFile } from "../../storage/files/forwarding-disk.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import type { DiskCompletion, DiskError, DiskFile, DiskReadCompletion, Ports } from "../../ports/index.ts";
+import { type DiskOperation, ForwardingDisk, ForwardingFile } from "../../storage/files/forwarding-disk.ts";
 
 /** An operation that has taken too long. */
 export interface SlowOperation {

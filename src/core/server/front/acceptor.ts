@@ -1,5 +1,5 @@
-import type { ListenerConfig } from "../../config/node-config.js";
-import { usesTls } from "../../config/security/login-settings.js";
+import type { ListenerConfig } from "../../config/node-config.ts";
+import { usesTls } from "../../config/security/login-settings.ts";
 import type {
   Connection,
   ConnectionHandler,
@@ -9,11 +9,11 @@ import type {
   NetworkError,
   NetworkListener,
   TimerTask,
-} from "../../ports/index.js";
-import type { Authenticator } from "../../security/authenticators.js";
-import type { ListenerLimits } from "./limits/connection-limits.js";
-import type { ListenerInfo } from "./request.js";
-import type { ServerFront } from "./server-front.js";
+} from "../../ports/index.ts";
+import type { Authenticator } from "../../security/authenticators.ts";
+import type { ListenerLimits } from "./limits/connection-limits.ts";
+import type { ListenerInfo } from "./request.ts";
+import type { ServerFront } from "./server-front.ts";
 
 /** Receives the results of `listen`. It is called once for each listener, in a later turn. */
 export interface ListenObserver {

@@ -1,9 +1,9 @@
-import { AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import type { ApiName } from "../../protocol/apis.js";
-import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
-import { principalText } from "../../security/principal.js";
-import type { Request } from "./request.js";
-import type { ServerScope } from "./scope.js";
+import { AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import type { ApiName } from "../../protocol/apis.ts";
+import { API_RULES, type Rule } from "../../security/authorizer-rules.ts";
+import { principalText } from "../../security/principal.ts";
+import type { Request } from "./request.ts";
+import type { ServerScope } from "./scope.ts";
 
 /** The parts of a request that authorization depends on. */
 type AuthorizedRequest = Pick<Request, "api" | "caller" | "clientId" | "connection">;

@@ -1,6 +1,6 @@
-import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
+import { type Api, Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
 
 type AdvertisedApi = ResponseOf<typeof Apis.ApiVersions>["apiKeys"][number];
 

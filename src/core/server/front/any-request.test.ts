@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import type { Api } from "../../protocol/apis.js";
-import type { Input } from "../../protocol/schema.js";
-import { randomValue } from "../../protocol/testing/random-value.js";
-import { HANDLERS } from "../handlers/registry.js";
-import { FrontBench, type TestClient } from "./front.test.support.js";
+import { SeededRandom } from "../../base/random.ts";
+import type { Api } from "../../protocol/apis.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { randomValue } from "../../protocol/testing/random-value.ts";
+import { HANDLERS } from "../handlers/registry.ts";
+import { FrontBench, type TestClient } from "./front.test.support.ts";
 
 // These tests check that no request from a client or broker makes a handler throw or fail an
 // assertion.

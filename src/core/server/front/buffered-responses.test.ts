@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { FrontBench, type TestClient } from "./front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { FrontBench, type TestClient } from "./front.test.support.ts";
 
 const MB = 1048576;
 const BATCHES = 6;

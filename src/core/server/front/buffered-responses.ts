@@ -1,7 +1,7 @@
-import { awakeMs } from "../../base/awake-time.js";
-import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
-import type { MemoryWaiter } from "../../replication/operations/fetch-operation.js";
-import type { Loan } from "../../storage/files/slabs.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.ts";
+import type { MemoryWaiter } from "../../replication/operations/fetch-operation.ts";
+import type { Loan } from "../../storage/files/slabs.ts";
 
 /** Maximum size of a fetch while memory is low, in bytes. It holds the largest batch of an ordinary producer. */
 const SMALL_FETCH_BYTES = 1024 * 1024;

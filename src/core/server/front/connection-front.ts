@@ -1,14 +1,14 @@
-import type { Clock, Loop, Timers } from "../../ports/index.js";
-import type { ReadBuffers } from "../../storage/files/read-buffers.js";
-import type { ClientFailures } from "../applications/client-failures.js";
-import type { BufferedResponses } from "./buffered-responses.js";
-import type { Dispatcher } from "./dispatcher.js";
-import type { HeldConnections } from "./held-connections.js";
-import type { NodeReserve } from "./limits/node-reserve.js";
-import type { RateLimitedLogger } from "./rate-limited-logger.js";
-import type { RequestMemory } from "./request-memory.js";
-import type { ServerConnection } from "./server-connection.js";
-import type { ServerMetrics } from "./server-metrics.js";
+import type { Clock, Loop, Timers } from "../../ports/index.ts";
+import type { ReadBuffers } from "../../storage/files/read-buffers.ts";
+import type { ClientFailures } from "../applications/client-failures.ts";
+import type { BufferedResponses } from "./buffered-responses.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+import type { HeldConnections } from "./held-connections.ts";
+import type { NodeReserve } from "./limits/node-reserve.ts";
+import type { RateLimitedLogger } from "./rate-limited-logger.ts";
+import type { RequestMemory } from "./request-memory.ts";
+import type { ServerConnection } from "./server-connection.ts";
+import type { ServerMetrics } from "./server-metrics.ts";
 
 /** The part of `ServerFront` that a connection uses. */
 export interface ConnectionFront {

@@ -1,18 +1,18 @@
-import { assert } from "../../base/assert.js";
-import { contain } from "../../base/containment.js";
-import { type Api, Apis, type ListenerKind } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { isAuthorized, unmetRule } from "./access.js";
-import { type Handler, listenersOf } from "./handler.js";
-import { NODE_CLIENT } from "./limits/node-reserve.js";
-import type { Request } from "./request.js";
-import type { RequestInterceptor } from "./request-faults.js";
-import type { NodeScopes, ServerScope } from "./scope.js";
-import type { ServerMetrics } from "./server-metrics.js";
-import { StampCheck } from "./stamp-check.js";
-import { whenCoordinated } from "./when-coordinated.js";
+import { assert } from "../../base/assert.ts";
+import { contain } from "../../base/containment.ts";
+import { type Api, Apis, type ListenerKind } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { isAuthorized, unmetRule } from "./access.ts";
+import { type Handler, listenersOf } from "./handler.ts";
+import { NODE_CLIENT } from "./limits/node-reserve.ts";
+import type { Request } from "./request.ts";
+import type { RequestInterceptor } from "./request-faults.ts";
+import type { NodeScopes, ServerScope } from "./scope.ts";
+import type { ServerMetrics } from "./server-metrics.ts";
+import { StampCheck } from "./stamp-check.ts";
+import { whenCoordinated } from "./when-coordinated.ts";
 
 /** Looks up the handler for an API and listener type, and passes requests to it. */
 export class Dispatcher {

@@ -1,6 +1,6 @@
-import { encodeResponse } from "../../protocol/frames.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { Request } from "./request.js";
+import { encodeResponse } from "../../protocol/frames.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { Request } from "./request.ts";
 
 /** The part of a connection that `encodeOrFail` uses. */
 interface FailableConnection {

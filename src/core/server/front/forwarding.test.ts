@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes } from "../../base/bytes.js";
-import { addressFromBytes, addressToBytes } from "../../base/network-address.js";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { encodeRequest, encodeResponse } from "../../protocol/frames.js";
-import { ANONYMOUS, userPrincipal } from "../../security/principal.js";
-import { FrontBench } from "./front.test.support.js";
-import { decodePrincipal, encodePrincipal } from "./principal.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { addressFromBytes, addressToBytes } from "../../base/network-address.ts";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { encodeRequest, encodeResponse } from "../../protocol/frames.ts";
+import { ANONYMOUS, userPrincipal } from "../../security/principal.ts";
+import { FrontBench } from "./front.test.support.ts";
+import { decodePrincipal, encodePrincipal } from "./principal.ts";
 
 const TOPIC = {
   topics: [{ name: "t", numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }],

@@ -1,18 +1,18 @@
-import { concatBytes, EMPTY_BYTES } from "../../base/bytes.js";
-import { addressToBytes } from "../../base/network-address.js";
-import type { ControllerChannel } from "../../client/controller-channel.js";
-import type { ChangeHandler } from "../../client/forwarder.js";
-import type { NoResponse } from "../../client/peer-link.js";
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { decodeResponse, encodeRequest } from "../../protocol/frames.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { Input } from "../../protocol/schema.js";
-import { encodePrincipal } from "./principal.js";
-import type { Request } from "./request.js";
-import { effectOf } from "./request-effects.js";
-import type { ServerScope } from "./scope.js";
-import type { ServerMetrics } from "./server-metrics.js";
+import { concatBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import { addressToBytes } from "../../base/network-address.ts";
+import type { ControllerChannel } from "../../client/controller-channel.ts";
+import type { ChangeHandler } from "../../client/forwarder.ts";
+import type { NoResponse } from "../../client/peer-link.ts";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { decodeResponse, encodeRequest } from "../../protocol/frames.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { encodePrincipal } from "./principal.ts";
+import type { Request } from "./request.ts";
+import { effectOf } from "./request-effects.ts";
+import type { ServerScope } from "./scope.ts";
+import type { ServerMetrics } from "./server-metrics.ts";
 
 /**
  * Timeout of a forwarded request, in ms, unless the request sets a shorter one. Apache Kafka uses

@@ -1,15 +1,15 @@
-import { assert } from "../../base/assert.js";
-import { concatBytes } from "../../base/bytes.js";
-import { EventFeed } from "../../base/events.js";
-import type { ControllerCallOptions, ControllerChannel } from "../../client/controller-channel.js";
-import type { CallHandler, NoResponse } from "../../client/peer-link.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { nodeConfigOf } from "../../config/node-config-from.js";
-import { GroupCoordinator } from "../../groups/group-coordinator.js";
-import type { Controller } from "../../metadata/controller.js";
-import { TestCluster } from "../../metadata/controller.test.support.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import type { MetadataPublisher } from "../../metadata/loader.js";
+import { assert } from "../../base/assert.ts";
+import { concatBytes } from "../../base/bytes.ts";
+import { EventFeed } from "../../base/events.ts";
+import type { ControllerCallOptions, ControllerChannel } from "../../client/controller-channel.ts";
+import type { CallHandler, NoResponse } from "../../client/peer-link.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { nodeConfigOf } from "../../config/node-config-from.ts";
+import { GroupCoordinator } from "../../groups/group-coordinator.ts";
+import { TestCluster } from "../../metadata/controller.test.support.ts";
+import type { Controller } from "../../metadata/controller.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import type { MetadataPublisher } from "../../metadata/loader.ts";
 import type {
   Connection,
   ConnectionHandler,
@@ -18,32 +18,32 @@ import type {
   Network,
   Ports,
   TurnTask,
-} from "../../ports/index.js";
-import type { Api, ResponseOf } from "../../protocol/apis.js";
-import { decodeResponse, encodeRequest, FrameReader } from "../../protocol/frames.js";
-import type { Input } from "../../protocol/schema.js";
-import { ReplicaManager } from "../../replication/replica-manager.js";
-import type { StandardAuthorizer } from "../../security/authorizer.js";
-import { createTokenSecrets } from "../../security/delegation-tokens.js";
-import { Shares } from "../../shares/shares.js";
-import type { StorageConfig } from "../../storage/log-config.js";
-import { openManager } from "../../storage/testing/opened.js";
-import { TestPorts } from "../../storage/testing/ports.js";
-import { Transactions } from "../../transactions/transactions.js";
-import { NotedRules } from "../../undo/keeping-rules.js";
-import { Undo } from "../../undo/undo.js";
-import type { GroupWatch } from "../applications/group-watch.js";
-import { WatchedLogs } from "../applications/watched-logs.js";
-import { TransactionalAppends } from "../broker/transactional-appends.js";
-import { ForwardedRequests } from "../controller/forwarded-requests.js";
-import { NO_LATENCY } from "../disks/disk-probe.js";
-import { FrontServices } from "../front-services.js";
-import { HANDLERS } from "../handlers/registry.js";
-import { FailedJobs } from "../health/failed-jobs.js";
-import { type Handler, sharedHandler } from "./handler.js";
-import type { Request } from "./request.js";
-import type { BrokerScope, ControllerScope } from "./scope.js";
-import { ServerFront } from "./server-front.js";
+} from "../../ports/index.ts";
+import type { Api, ResponseOf } from "../../protocol/apis.ts";
+import { decodeResponse, encodeRequest, FrameReader } from "../../protocol/frames.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { ReplicaManager } from "../../replication/replica-manager.ts";
+import type { StandardAuthorizer } from "../../security/authorizer.ts";
+import { createTokenSecrets } from "../../security/delegation-tokens.ts";
+import { Shares } from "../../shares/shares.ts";
+import type { StorageConfig } from "../../storage/log-config.ts";
+import { openManager } from "../../storage/testing/opened.ts";
+import { TestPorts } from "../../storage/testing/ports.ts";
+import { Transactions } from "../../transactions/transactions.ts";
+import { NotedRules } from "../../undo/keeping-rules.ts";
+import { Undo } from "../../undo/undo.ts";
+import type { GroupWatch } from "../applications/group-watch.ts";
+import { WatchedLogs } from "../applications/watched-logs.ts";
+import { TransactionalAppends } from "../broker/transactional-appends.ts";
+import { ForwardedRequests } from "../controller/forwarded-requests.ts";
+import { NO_LATENCY } from "../disks/disk-probe.ts";
+import { FrontServices } from "../front-services.ts";
+import { HANDLERS } from "../handlers/registry.ts";
+import { FailedJobs } from "../health/failed-jobs.ts";
+import { type Handler, sharedHandler } from "./handler.ts";
+import type { Request } from "./request.ts";
+import type { BrokerScope, ControllerScope } from "./scope.ts";
+import { ServerFront } from "./server-front.ts";
 
 /** The broker's end of a connection. It keeps sent data until the test reads it. */
 class TestSocket implements Connection {

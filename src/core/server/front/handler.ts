@@ -1,8 +1,8 @@
-import type { CoordinatorType } from "../../metadata/coordinator-types.js";
-import type { Api, ListenerKind } from "../../protocol/apis.js";
-import type { Dispatcher } from "./dispatcher.js";
-import type { Request } from "./request.js";
-import type { BrokerScope, ControllerScope, ServerScope } from "./scope.js";
+import type { CoordinatorType } from "../../metadata/coordinator-types.ts";
+import type { Api, ListenerKind } from "../../protocol/apis.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+import type { Request } from "./request.ts";
+import type { BrokerScope, ControllerScope, ServerScope } from "./scope.ts";
 
 /**
  * The handler of one API. `handlers/registry.ts` lists all handlers. `onBroker` and `onController`

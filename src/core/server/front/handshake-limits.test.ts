@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ListenHandler } from "../../ports/index.js";
-import { FrontBench } from "./front.test.support.js";
+import type { ListenHandler } from "../../ports/index.ts";
+import { FrontBench } from "./front.test.support.ts";
 
 /** Starts a TLS handshake on `port`, which defaults to the client listener's port. */
 function startHandshake(bench: FrontBench, remoteAddress = "10.0.0.9", port = 9092) {

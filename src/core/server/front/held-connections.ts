@@ -1,5 +1,5 @@
-import type { Timer, Timers, TimerTask } from "../../ports/index.js";
-import { type Api, Apis } from "../../protocol/apis.js";
+import type { Timer, Timers, TimerTask } from "../../ports/index.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
 
 const POLL_MS = 5;
 

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AssertionError } from "../../base/assert.js";
-import { fatal } from "../../base/containment.js";
-import { SeededRandom } from "../../base/random.js";
-import { type Api, Apis } from "../../protocol/apis.js";
-import type { Input } from "../../protocol/schema.js";
-import { randomValue } from "../../protocol/testing/random-value.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { HANDLERS } from "../handlers/registry.js";
-import { asHandler, FrontBench, Keeper } from "./front.test.support.js";
-import type { Request } from "./request.js";
+import { AssertionError } from "../../base/assert.ts";
+import { fatal } from "../../base/containment.ts";
+import { SeededRandom } from "../../base/random.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { randomValue } from "../../protocol/testing/random-value.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { HANDLERS } from "../handlers/registry.ts";
+import { asHandler, FrontBench, Keeper } from "./front.test.support.ts";
+import type { Request } from "./request.ts";
 
 // A request that always fails must not bring down one broker after another as its client retries.
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { failureIncidents } from "../../../admin/applications/failed-requests.js";
-import { concatBytes } from "../../base/bytes.js";
-import { Apis } from "../../protocol/apis.js";
-import { encodeRequest } from "../../protocol/frames.js";
-import { OWN_CLIENT, TOOL_CLIENT_ID } from "../../protocol/messages/18-api-versions.js";
-import { textBytes } from "../../protocol/text.js";
-import { FrontBench, type TestClient } from "./front.test.support.js";
+import { failureIncidents } from "../../../admin/applications/failed-requests.ts";
+import { concatBytes } from "../../base/bytes.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { encodeRequest } from "../../protocol/frames.ts";
+import { OWN_CLIENT, TOOL_CLIENT_ID } from "../../protocol/messages/18-api-versions.ts";
+import { textBytes } from "../../protocol/text.ts";
+import { FrontBench, type TestClient } from "./front.test.support.ts";
 
 const JAAS = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const SASL = {

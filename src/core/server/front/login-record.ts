@@ -1,9 +1,9 @@
-import { javaAddress } from "../../base/network-address.js";
-import { ISSUER_CHECK, isIssuerCheck } from "../../security/issuer-check.js";
-import { userPrincipal } from "../../security/principal.js";
-import { isOwnSoftware } from "../clients/own-requests.js";
-import type { ClientConnection } from "./request.js";
-import type { ServerScope } from "./scope.js";
+import { javaAddress } from "../../base/network-address.ts";
+import { ISSUER_CHECK, isIssuerCheck } from "../../security/issuer-check.ts";
+import { userPrincipal } from "../../security/principal.ts";
+import { isOwnSoftware } from "../clients/own-requests.ts";
+import type { ClientConnection } from "./request.ts";
+import type { ServerScope } from "./scope.ts";
 
 /** The end of a login, or a refusal before it. */
 export interface LoginOutcome {

@@ -1,4 +1,4 @@
-import type { Clock, Timer, Timers, TimerTask } from "../../ports/index.js";
+import type { Clock, Timer, Timers, TimerTask } from "../../ports/index.ts";
 
 /** A timer that runs while a throttled client is muted. */
 export class MuteTimer implements TimerTask {

@@ -1,8 +1,8 @@
-import { readInt16, writeInt16 } from "../../base/bytes.js";
-import { decodeExact, encode } from "../../protocol/codec.js";
-import { DefaultPrincipalData } from "../../protocol/envelope/default-principal-data.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { KafkaPrincipal } from "../../security/principal.js";
+import { readInt16, writeInt16 } from "../../base/bytes.ts";
+import { decodeExact, encode } from "../../protocol/codec.ts";
+import { DefaultPrincipalData } from "../../protocol/envelope/default-principal-data.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { KafkaPrincipal } from "../../security/principal.ts";
 
 /**
  * Encodes a principal for an envelope, as an int16 version followed by DefaultPrincipalData (Kafka:

@@ -1,8 +1,8 @@
-import type { Apis } from "../../protocol/apis.js";
-import type { OWN_REQUEST_FIELDS } from "../../protocol/describe-cluster-fields.js";
-import type { Input } from "../../protocol/schema.js";
-import type { Request } from "./request.js";
-import type { BrokerScope, ControllerScope } from "./scope.js";
+import type { Apis } from "../../protocol/apis.ts";
+import type { OWN_REQUEST_FIELDS } from "../../protocol/describe-cluster-fields.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { Request } from "./request.ts";
+import type { BrokerScope, ControllerScope } from "./scope.ts";
 
 export type PrivateRequest = Request<typeof Apis.DescribeCluster>;
 export type PrivateResponse = Input<typeof Apis.DescribeCluster.response>;

@@ -1,4 +1,4 @@
-import type { Clock, LogFields, Logger } from "../../ports/index.js";
+import type { Clock, LogFields, Logger } from "../../ports/index.ts";
 
 const WINDOW_MS = 10_000;
 const MAX_LINES = 10;

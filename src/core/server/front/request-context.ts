@@ -1,4 +1,4 @@
-import type { KafkaPrincipal } from "../../security/principal.js";
+import type { KafkaPrincipal } from "../../security/principal.ts";
 
 /**
  * Identity of the client that sent a request. It is set when the client's connection is accepted or

@@ -1,6 +1,6 @@
-import type { EffectTest } from "../../client/forwarder.js";
-import { type Api, Apis } from "../../protocol/apis.js";
-import type { MetadataRecordKind } from "../../protocol/metadata-records.js";
+import type { EffectTest } from "../../client/forwarder.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
+import type { MetadataRecordKind } from "../../protocol/metadata-records.ts";
 
 function writes(...kinds: readonly MetadataRecordKind[]): EffectTest {
   return (records) => records.some(({ kind }) => kinds.includes(kind));

@@ -1,12 +1,12 @@
-import type { TopicsImage } from "../../metadata/image.js";
-import type { Timer, Timers, TimerTask } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { decode, encode } from "../../protocol/codec.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import { MetadataResponse } from "../../protocol/messages/03-metadata.js";
-import type { Input } from "../../protocol/schema.js";
-import { OWN_CLIENT } from "../clients/own-requests.js";
-import type { Request, Responder } from "./request.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import type { Timer, Timers, TimerTask } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { decode, encode } from "../../protocol/codec.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import { MetadataResponse } from "../../protocol/messages/03-metadata.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { OWN_CLIENT } from "../clients/own-requests.ts";
+import type { Request, Responder } from "./request.ts";
 import {
   failTopic,
   involvesTopic,
@@ -14,7 +14,7 @@ import {
   type TopicTest,
   topicTest,
   withoutSession,
-} from "./topic-faults.js";
+} from "./topic-faults.ts";
 
 /** An interceptor between a connection and its request handlers, used for testing clients. */
 export interface RequestInterceptor {

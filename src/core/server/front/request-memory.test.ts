@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { asHandler, FrontBench, Keeper, type TestClient } from "./front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { asHandler, FrontBench, Keeper, type TestClient } from "./front.test.support.ts";
 
 /** These limits leave room for two requests of 2.9 MB. */
 const LIMITS = { "queued.max.request.bytes": "8000000", "socket.request.max.bytes": "8000000" };

@@ -1,4 +1,4 @@
-import type { Loop, Timer, Timers, TimerTask, TurnTask } from "../../ports/index.js";
+import type { Loop, Timer, Timers, TimerTask, TurnTask } from "../../ports/index.ts";
 
 /**
  * Incomplete requests up to this size are not counted, because a connection itself uses about as

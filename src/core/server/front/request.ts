@@ -1,15 +1,15 @@
-import { fatalWorkOf } from "../../base/containment.js";
-import type { SecurityProtocol } from "../../config/node-config.js";
-import type { Api } from "../../protocol/apis.js";
-import { errorResponse } from "../../protocol/error-response.js";
-import type { DecodedRequestHeader } from "../../protocol/frames.js";
-import type { Stamp } from "../../protocol/header/request-header.js";
-import type { Input, Value } from "../../protocol/schema.js";
-import type { RejectedBatches } from "../../replication/operations/rejected-batches.js";
-import type { Authentication } from "../../security/authentication.js";
-import type { Loan } from "../../storage/files/slabs.js";
-import type { RequestContext } from "./request-context.js";
-import type { RequestMemory } from "./request-memory.js";
+import { fatalWorkOf } from "../../base/containment.ts";
+import type { SecurityProtocol } from "../../config/node-config.ts";
+import type { Api } from "../../protocol/apis.ts";
+import { errorResponse } from "../../protocol/error-response.ts";
+import type { DecodedRequestHeader } from "../../protocol/frames.ts";
+import type { Stamp } from "../../protocol/header/request-header.ts";
+import type { Input, Value } from "../../protocol/schema.ts";
+import type { RejectedBatches } from "../../replication/operations/rejected-batches.ts";
+import type { Authentication } from "../../security/authentication.ts";
+import type { Loan } from "../../storage/files/slabs.ts";
+import type { RequestContext } from "./request-context.ts";
+import type { RequestMemory } from "./request-memory.ts";
 
 const NO_LOANS: readonly Loan[] = [];
 

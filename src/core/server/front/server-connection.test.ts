@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AssertionError } from "../../base/assert.js";
-import { readInt16, readInt32, writeInt32 } from "../../base/bytes.js";
-import { fatal } from "../../base/containment.js";
-import { Apis } from "../../protocol/apis.js";
-import { asHandler, FrontBench, Keeper, type TestClient } from "./front.test.support.js";
-import type { Handler } from "./handler.js";
+import { AssertionError } from "../../base/assert.ts";
+import { readInt16, readInt32, writeInt32 } from "../../base/bytes.ts";
+import { fatal } from "../../base/containment.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { asHandler, FrontBench, Keeper, type TestClient } from "./front.test.support.ts";
+import type { Handler } from "./handler.ts";
 
 const PRODUCE = { acks: -1, timeoutMs: 1000, topicData: [] };
 

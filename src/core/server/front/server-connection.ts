@@ -1,30 +1,30 @@
-import { javaAddress, plainAddress } from "../../base/network-address.js";
-import type { Connection, ConnectionHandler, NetworkError, TurnTask } from "../../ports/index.js";
-import { type Api, Apis } from "../../protocol/apis.js";
-import { decode } from "../../protocol/codec.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { type DecodedRequestHeader, decodeRequestHeader, FrameReader, frameLength } from "../../protocol/frames.js";
-import { ProtocolError, UnexpectedTlsError } from "../../protocol/protocol-error.js";
-import type { Value } from "../../protocol/schema.js";
-import { RejectedBatches } from "../../replication/operations/rejected-batches.js";
-import type { Authentication } from "../../security/authentication.js";
-import type { ReadBuffer } from "../../storage/files/read-buffers.js";
-import { CONNECTION_LIMIT } from "../applications/failure-series.js";
-import { unknownVersionResponse } from "./advertised.js";
-import type { ConnectionFront } from "./connection-front.js";
-import { encodeOrFail } from "./encoded-response.js";
-import type { Handler } from "./handler.js";
-import { MuteTimer } from "./mute-timer.js";
+import { javaAddress, plainAddress } from "../../base/network-address.ts";
+import type { Connection, ConnectionHandler, NetworkError, TurnTask } from "../../ports/index.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
+import { decode } from "../../protocol/codec.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { type DecodedRequestHeader, decodeRequestHeader, FrameReader, frameLength } from "../../protocol/frames.ts";
+import { ProtocolError, UnexpectedTlsError } from "../../protocol/protocol-error.ts";
+import type { Value } from "../../protocol/schema.ts";
+import { RejectedBatches } from "../../replication/operations/rejected-batches.ts";
+import type { Authentication } from "../../security/authentication.ts";
+import type { ReadBuffer } from "../../storage/files/read-buffers.ts";
+import { CONNECTION_LIMIT } from "../applications/failure-series.ts";
+import { unknownVersionResponse } from "./advertised.ts";
+import type { ConnectionFront } from "./connection-front.ts";
+import { encodeOrFail } from "./encoded-response.ts";
+import type { Handler } from "./handler.ts";
+import { MuteTimer } from "./mute-timer.ts";
 import {
   type ClientConnection,
   type ConnectionObserver,
   type ListenerInfo,
   Request,
   type Responder,
-} from "./request.js";
-import type { RequestContext } from "./request-context.js";
-import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.js";
-import { UnsentResponses } from "./unsent-responses.js";
+} from "./request.ts";
+import type { RequestContext } from "./request-context.ts";
+import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.ts";
+import { UnsentResponses } from "./unsent-responses.ts";
 
 /**
  * Maximum number and total size of the requests in progress on one connection. More bytes would only

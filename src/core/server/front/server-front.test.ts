@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { asHandler, FrontBench, Keeper } from "./front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { asHandler, FrontBench, Keeper } from "./front.test.support.ts";
 
 test("connections above the per-address limit are closed immediately", () => {
   const front = new FrontBench({ "max.connections.per.ip": "2", "max.connections.per.ip.overrides": "10.0.0.7:3" });

@@ -1,11 +1,11 @@
-import { concatBytes } from "../../base/bytes.js";
-import { sleep, type Task, TaskRunner } from "../../base/tasks.js";
-import type { Timers } from "../../ports/index.js";
-import type { Api } from "../../protocol/apis.js";
-import { encodeElements } from "../../protocol/codec.js";
-import type { Input, Schema } from "../../protocol/schema.js";
-import { EncodedElements } from "../../protocol/wire.js";
-import type { Request } from "./request.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { sleep, type Task, TaskRunner } from "../../base/tasks.ts";
+import type { Timers } from "../../ports/index.ts";
+import type { Api } from "../../protocol/apis.ts";
+import { encodeElements } from "../../protocol/codec.ts";
+import type { Input, Schema } from "../../protocol/schema.ts";
+import { EncodedElements } from "../../protocol/wire.ts";
+import type { Request } from "./request.ts";
 
 /** Number of groups, offsets or similar entries that a response handles in one turn of the event loop. */
 export const ENTRIES_PER_SLICE = 1000;

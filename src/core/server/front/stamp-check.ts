@@ -1,9 +1,9 @@
-import { areCurrent } from "../../coordinator/leaderships.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Stamp } from "../../protocol/header/request-header.js";
-import type { ClientConnection, Request } from "./request.js";
-import type { ServerScope } from "./scope.js";
+import { areCurrent } from "../../coordinator/leaderships.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Stamp } from "../../protocol/header/request-header.ts";
+import type { ClientConnection, Request } from "./request.ts";
+import type { ServerScope } from "./scope.ts";
 
 /** Number of senders in a generation of `sequences`. A running node is about ten senders. */
 const GENERATION_SIZE = 2000;

@@ -1,7 +1,7 @@
-import { NO_LEADER, type TopicImage } from "../../metadata/image.js";
-import { OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
-import type { ClientConnection } from "./request.js";
-import type { BrokerScope } from "./scope.js";
+import { NO_LEADER, type TopicImage } from "../../metadata/image.ts";
+import { OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.ts";
+import type { ClientConnection } from "./request.ts";
+import type { BrokerScope } from "./scope.ts";
 
 /** Time for which a client may keep asking an isolated leader for its successor, in ms. */
 const STRANDED_MS = 2_000;

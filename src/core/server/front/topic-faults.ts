@@ -1,9 +1,9 @@
 // Limits an injected fault to one topic, although a request may name several.
 
-import type { TopicsImage } from "../../metadata/image.js";
-import { type Api, Apis } from "../../protocol/apis.js";
-import { errorResponse } from "../../protocol/error-response.js";
-import { Request } from "./request.js";
+import type { TopicsImage } from "../../metadata/image.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
+import { errorResponse } from "../../protocol/error-response.ts";
+import { Request } from "./request.ts";
 
 type Struct = Readonly<Record<string, unknown>>;
 

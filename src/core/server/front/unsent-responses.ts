@@ -1,6 +1,6 @@
-import type { Connection } from "../../ports/index.js";
-import type { Loan } from "../../storage/files/slabs.js";
-import type { BufferedResponses, ResponseReader } from "./buffered-responses.js";
+import type { Connection } from "../../ports/index.ts";
+import type { Loan } from "../../storage/files/slabs.ts";
+import type { BufferedResponses, ResponseReader } from "./buffered-responses.ts";
 
 /** Responses without loans do not count up to this size, because a connection itself uses about as much memory. */
 const UNCOUNTED_BYTES = 256 * 1024;

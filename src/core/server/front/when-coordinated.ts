@@ -1,5 +1,5 @@
-import type { CoordinatorType } from "../../metadata/coordinator-types.js";
-import type { BrokerScope } from "./scope.js";
+import type { CoordinatorType } from "../../metadata/coordinator-types.ts";
+import type { BrokerScope } from "./scope.ts";
 
 /**
  * Calls `then` once this broker knows which partitions of the coordinator's topic it leads, or

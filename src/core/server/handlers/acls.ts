@@ -1,16 +1,16 @@
-import { type Acl, aclText, filterError, matchesAcl } from "../../metadata/acls.js";
-import { createAcls as decideCreation, deleteAcls as decideDeletion } from "../../metadata/controller/acls.js";
-import type { ApiError } from "../../metadata/controller/options.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { DescribeAclsResponse } from "../../protocol/messages/29-describe-acls.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { principalText } from "../../security/principal.js";
-import { handledByController } from "../controller/controller-decision.js";
-import { sharedHandler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
-import { respondInSlices } from "../front/sliced-response.js";
+import { type Acl, aclText, filterError, matchesAcl } from "../../metadata/acls.ts";
+import { createAcls as decideCreation, deleteAcls as decideDeletion } from "../../metadata/controller/acls.ts";
+import type { ApiError } from "../../metadata/controller/options.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { DescribeAclsResponse } from "../../protocol/messages/29-describe-acls.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { principalText } from "../../security/principal.ts";
+import { handledByController } from "../controller/controller-decision.ts";
+import { sharedHandler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { ServerScope } from "../front/scope.ts";
+import { respondInSlices } from "../front/sliced-response.ts";
 
 type Resource = DescribeAclsResponse["resources"][number];
 

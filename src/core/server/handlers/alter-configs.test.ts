@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { BrokerEvent } from "../../base/events.js";
-import { ConfigResource } from "../../metadata/image.js";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { FrontBench } from "../front/front.test.support.js";
+import type { BrokerEvent } from "../../base/events.ts";
+import { ConfigResource } from "../../metadata/image.ts";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 const { topic, broker, brokerLogger } = ConfigResource;
 

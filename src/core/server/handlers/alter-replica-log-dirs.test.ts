@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { authorizerWith } from "../../security/authorizer.test.support.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { authorizerWith } from "../../security/authorizer.test.support.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 test("only a client that may alter the cluster can make a replica give up records", () => {
   const bench = new FrontBench();

@@ -1,11 +1,11 @@
-import { CLUSTER_NAME } from "../../metadata/acls.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { hasFutureName } from "../../storage/moves/future-folder.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { BrokerScope } from "../front/scope.js";
+import { CLUSTER_NAME } from "../../metadata/acls.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { hasFutureName } from "../../storage/moves/future-folder.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { BrokerScope } from "../front/scope.ts";
 
 type Result = ResponseOf<typeof Apis.AlterReplicaLogDirs>["results"][number];
 

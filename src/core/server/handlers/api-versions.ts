@@ -1,17 +1,17 @@
-import { ZERO_UUID } from "../../base/uuid.js";
-import { KRAFT_VERSION, METADATA_VERSION, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
-import type { FeaturesImage } from "../../metadata/image.js";
-import { type Api, Apis, type ListenerKind, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { type ApiVersionsRequest, OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { STEPS_DOWN_FEATURE } from "../controller/silence-detector.js";
-import { isAuthorized } from "../front/access.js";
-import { toAdvertisedApi } from "../front/advertised.js";
-import { sharedHandler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
-import { PADDING } from "../links/link-probe.js";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { KRAFT_VERSION, METADATA_VERSION, SUPPORTED_FEATURES } from "../../metadata/feature-levels.ts";
+import type { FeaturesImage } from "../../metadata/image.ts";
+import { type Api, Apis, type ListenerKind, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { type ApiVersionsRequest, OWN_SOFTWARE } from "../../protocol/messages/18-api-versions.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { STEPS_DOWN_FEATURE } from "../controller/silence-detector.ts";
+import { isAuthorized } from "../front/access.ts";
+import { toAdvertisedApi } from "../front/advertised.ts";
+import { sharedHandler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { ServerScope } from "../front/scope.ts";
+import { PADDING } from "../links/link-probe.ts";
 
 type Feature = ResponseOf<typeof Apis.ApiVersions>["finalizedFeatures"][number];
 

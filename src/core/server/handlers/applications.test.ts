@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import { Apis } from "../../protocol/apis.js";
-import { authorizerWith } from "../../security/authorizer.test.support.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { authorizerWith } from "../../security/authorizer.test.support.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 const COMMON = {
   user: "User:shop",

@@ -1,6 +1,6 @@
-import { AclOperation, AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import { principalText } from "../../security/principal.js";
-import type { BrokerCall } from "../front/private-call.js";
+import { AclOperation, AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import { principalText } from "../../security/principal.ts";
+import type { BrokerCall } from "../front/private-call.ts";
 
 /** Responds with the applications that are in trouble, as far as the caller may describe them. */
 export function respondWithApplications({ request, scope }: BrokerCall<"includeApplications">): void {

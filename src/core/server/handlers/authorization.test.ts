@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Acl, AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import { ConfigResource } from "../../metadata/image.js";
-import { type Api, type ApiName, Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { authorizerWith } from "../../security/authorizer.test.support.js";
-import { API_RULES, type Right, type Rule } from "../../security/authorizer-rules.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { type Acl, AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import { ConfigResource } from "../../metadata/image.ts";
+import { type Api, type ApiName, Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { authorizerWith } from "../../security/authorizer.test.support.ts";
+import { API_RULES, type Right, type Rule } from "../../security/authorizer-rules.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 // Sends a request for each rule in API_RULES: once without the rule's rights, and once with each
 // right on its own.

@@ -1,6 +1,6 @@
-import { AclOperation, AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import { AclOperation, AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import type { Request } from "../front/request.ts";
+import type { ServerScope } from "../front/scope.ts";
 
 const { read, write, create, delete: remove, alter, describe } = AclOperation;
 const { clusterAction, describeConfigs, alterConfigs, idempotentWrite } = AclOperation;

@@ -1,14 +1,14 @@
-import { repeatedValues } from "../../base/repeats.js";
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { METADATA_TOPIC } from "../../metadata/topic-names.js";
-import type { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import type { Restriction } from "../controller/controller-decision.js";
-import { authorize, isAuthorized } from "../front/access.js";
-import type { Request } from "../front/request.js";
-import type { ControllerScope } from "../front/scope.js";
+import { repeatedValues } from "../../base/repeats.ts";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import { METADATA_TOPIC } from "../../metadata/topic-names.ts";
+import type { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import type { Restriction } from "../controller/controller-decision.ts";
+import { authorize, isAuthorized } from "../front/access.ts";
+import type { Request } from "../front/request.ts";
+import type { ControllerScope } from "../front/scope.ts";
 
 // Splits the topics of a controller request into authorized and unauthorized ones. Duplicate topics
 // are left to the controller, which rejects them.

@@ -1,12 +1,12 @@
-import { parseSuperUsers } from "../../config/security/super-users.js";
-import { comparableTimeMs } from "../../metadata/controller/broker-clocks.js";
-import { isInternalTopic } from "../../metadata/coordinator-types.js";
-import type { RecordInput } from "../../protocol/records/builder.js";
-import { principalTexts } from "../../security/principal.js";
-import { portableBatch, portableRecords } from "../../tiers/saved/portable-metadata.js";
-import type { TransactionShard } from "../../transactions/transaction-shard.js";
-import type { BrokerCall } from "../front/private-call.js";
-import { respondInSlices } from "../front/sliced-response.js";
+import { parseSuperUsers } from "../../config/security/super-users.ts";
+import { comparableTimeMs } from "../../metadata/controller/broker-clocks.ts";
+import { isInternalTopic } from "../../metadata/coordinator-types.ts";
+import type { RecordInput } from "../../protocol/records/builder.ts";
+import { principalTexts } from "../../security/principal.ts";
+import { portableBatch, portableRecords } from "../../tiers/saved/portable-metadata.ts";
+import type { TransactionShard } from "../../transactions/transaction-shard.ts";
+import type { BrokerCall } from "../front/private-call.ts";
+import { respondInSlices } from "../front/sliced-response.ts";
 
 /** Responds to a DescribeCluster request of `holdfast backup`. */
 export function respondToBackup(call: BrokerCall<"backup">): void {

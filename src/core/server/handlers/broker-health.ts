@@ -1,11 +1,11 @@
-import { roleOf } from "../../metadata/election-verdict.js";
-import { NO_LEADER } from "../../metadata/image.js";
-import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
-import type { Input } from "../../protocol/schema.js";
-import type { Partition } from "../../replication/partition.js";
-import type { StoredRange } from "../../replication/tiers/tier-manager.js";
-import type { Log } from "../../storage/log.js";
-import type { BrokerScope } from "../front/scope.js";
+import { roleOf } from "../../metadata/election-verdict.ts";
+import { NO_LEADER } from "../../metadata/image.ts";
+import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { Partition } from "../../replication/partition.ts";
+import type { StoredRange } from "../../replication/tiers/tier-manager.ts";
+import type { Log } from "../../storage/log.ts";
+import type { BrokerScope } from "../front/scope.ts";
 
 type Health = NonNullable<Input<typeof DescribeLogDirsResponse>["health"]>;
 type ReplicaHealth = NonNullable<Health["replicas"]>[number];

@@ -1,10 +1,10 @@
-import { brokerHeartbeat as decide } from "../../metadata/controller/brokers.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { BrokerHeartbeatResponse } from "../../protocol/messages/63-broker-heartbeat.js";
-import { controllerApi, handleLocally } from "../controller/controller-decision.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
+import { brokerHeartbeat as decide } from "../../metadata/controller/brokers.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { BrokerHeartbeatResponse } from "../../protocol/messages/63-broker-heartbeat.ts";
+import { controllerApi, handleLocally } from "../controller/controller-decision.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
 
 const HEARTBEAT_API = controllerApi({ api: Apis.BrokerHeartbeat, decide });
 

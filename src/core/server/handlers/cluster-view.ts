@@ -1,7 +1,7 @@
-import type { BrokerRegistration, MetadataImage, PartitionImage } from "../../metadata/image.js";
-import { directoryOf } from "../../metadata/partition.js";
-import { hasOnlineDirectory } from "../../metadata/registration.js";
-import type { Random } from "../../ports/index.js";
+import type { BrokerRegistration, MetadataImage, PartitionImage } from "../../metadata/image.ts";
+import { directoryOf } from "../../metadata/partition.ts";
+import { hasOnlineDirectory } from "../../metadata/registration.ts";
+import type { Random } from "../../ports/index.ts";
 
 /** A broker with its address on one listener. */
 export interface BrokerNode {

@@ -1,5 +1,5 @@
-import { identityOf } from "../clients/connected-settings.js";
-import type { BrokerCall } from "../front/private-call.js";
+import { identityOf } from "../clients/connected-settings.ts";
+import type { BrokerCall } from "../front/private-call.ts";
 
 /** Responds to a DescribeCluster request of `holdfast status --clients`. */
 export function respondWithClients({ request, scope }: BrokerCall<"includeClients">): void {

@@ -1,15 +1,15 @@
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ElementOf, Input } from "../../protocol/schema.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize, isAuthorized } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import { respondInSlices } from "../front/sliced-response.js";
-import { groupOperations } from "./authorized-operations.js";
-import { encodeGroups } from "./described-groups.js";
-import { supportsConsumerGroups } from "./group-features.js";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ElementOf, Input } from "../../protocol/schema.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize, isAuthorized } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import { respondInSlices } from "../front/sliced-response.ts";
+import { groupOperations } from "./authorized-operations.ts";
+import { encodeGroups } from "./described-groups.ts";
+import { supportsConsumerGroups } from "./group-features.ts";
 
 type Group = ElementOf<Input<typeof Apis.ConsumerGroupDescribe.response>["groups"]>;
 

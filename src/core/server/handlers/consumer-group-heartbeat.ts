@@ -1,14 +1,14 @@
-import type { ConsumerHeartbeatResponse } from "../../groups/group-request.js";
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize, isAuthorized } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
-import { groupClient } from "./group-client.js";
-import { supportsConsumerGroups } from "./group-features.js";
+import type { ConsumerHeartbeatResponse } from "../../groups/group-request.ts";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize, isAuthorized } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { groupClient } from "./group-client.ts";
+import { supportsConsumerGroups } from "./group-features.ts";
 
 export const consumerGroupHeartbeat = handler({
   api: Apis.ConsumerGroupHeartbeat,

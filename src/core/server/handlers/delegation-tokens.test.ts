@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { createHmac, pbkdf2Sync } from "node:crypto";
 import { test } from "node:test";
-import { toBase64 } from "../../base/base64.js";
-import { nodeConfigOf } from "../../config/node-config-from.js";
-import { TestCluster } from "../../metadata/controller.test.support.js";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { errorName } from "../../protocol/errors.js";
-import { SaltedPasswords, ScramClient } from "../../protocol/sasl/scram-client.js";
-import { SCRAM_MECHANISMS } from "../../protocol/sasl/scram-mechanisms.js";
-import { textBytes } from "../../protocol/text.js";
-import { RetentionWitnesses } from "../controller/retention-witnesses.js";
-import { TokenExpiry } from "../controller/token-expiry.js";
-import { FrontBench, type TestClient } from "../front/front.test.support.js";
-import { decodePrincipal, encodePrincipal } from "../front/principal.js";
+import { toBase64 } from "../../base/base64.ts";
+import { nodeConfigOf } from "../../config/node-config-from.ts";
+import { TestCluster } from "../../metadata/controller.test.support.ts";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { errorName } from "../../protocol/errors.ts";
+import { SaltedPasswords, ScramClient } from "../../protocol/sasl/scram-client.ts";
+import { SCRAM_MECHANISMS } from "../../protocol/sasl/scram-mechanisms.ts";
+import { textBytes } from "../../protocol/text.ts";
+import { RetentionWitnesses } from "../controller/retention-witnesses.ts";
+import { TokenExpiry } from "../controller/token-expiry.ts";
+import { FrontBench, type TestClient } from "../front/front.test.support.ts";
+import { decodePrincipal, encodePrincipal } from "../front/principal.ts";
 
 // test/interop/delegation-tokens.test.ts has the rules that are the same as Apache Kafka's.
 

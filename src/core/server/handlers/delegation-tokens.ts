@@ -1,26 +1,26 @@
 // The four APIs for delegation tokens (KIP-48, KIP-373).
 
-import type { HandlerScope } from "../../metadata/controller/handler.js";
-import type { DelegationTokenRecord } from "../../metadata/records.js";
-import { type Api, Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { textSize } from "../../protocol/text.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { parsePrincipal } from "../../security/delegation-tokens.js";
-import { ANONYMOUS, type KafkaPrincipal, principalText } from "../../security/principal.js";
-import { handleLocally } from "../controller/controller-decision.js";
+import type { HandlerScope } from "../../metadata/controller/handler.ts";
+import type { DelegationTokenRecord } from "../../metadata/records.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { textSize } from "../../protocol/text.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { parsePrincipal } from "../../security/delegation-tokens.ts";
+import { ANONYMOUS, type KafkaPrincipal, principalText } from "../../security/principal.ts";
+import { handleLocally } from "../controller/controller-decision.ts";
 import {
   createToken,
   expireToken,
   renewToken,
   type TokenDecision,
   type TokenScope,
-} from "../controller/token-decisions.js";
-import { authorize, isAuthorized } from "../front/access.js";
-import { forward } from "../front/forwarding.js";
-import { type Handler, handler, sharedHandler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+} from "../controller/token-decisions.ts";
+import { authorize, isAuthorized } from "../front/access.ts";
+import { forward } from "../front/forwarding.ts";
+import { type Handler, handler, sharedHandler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { ServerScope } from "../front/scope.ts";
 
 type CreateRequest = Request<typeof Apis.CreateDelegationToken>;
 

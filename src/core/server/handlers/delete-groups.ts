@@ -1,9 +1,9 @@
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
 
 export const deleteGroups = handler({
   api: Apis.DeleteGroups,

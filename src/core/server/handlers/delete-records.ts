@@ -1,16 +1,16 @@
-import { ConfigResource } from "../../metadata/image.js";
-import { isProtected } from "../../metadata/protection.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { DeleteRecordsResponse } from "../../protocol/messages/21-delete-records.js";
-import type { Input } from "../../protocol/schema.js";
-import { DeleteRecordsOperation } from "../../replication/operations/delete-records.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import type { AuditLog } from "../audit/audit-log.js";
-import { authorize, callerText } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
+import { ConfigResource } from "../../metadata/image.ts";
+import { isProtected } from "../../metadata/protection.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { DeleteRecordsResponse } from "../../protocol/messages/21-delete-records.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { DeleteRecordsOperation } from "../../replication/operations/delete-records.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import type { AuditLog } from "../audit/audit-log.ts";
+import { authorize, callerText } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
 
 type TopicResponse = NonNullable<Input<typeof DeleteRecordsResponse>["topics"]>[number];
 

@@ -1,8 +1,8 @@
-import { deleteTopics as decide } from "../../metadata/controller/topics.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { handledByController } from "../controller/controller-decision.js";
-import { restrictDeletion } from "./authorized-topics.js";
+import { deleteTopics as decide } from "../../metadata/controller/topics.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import { handledByController } from "../controller/controller-decision.ts";
+import { restrictDeletion } from "./authorized-topics.ts";
 
 /** First version whose clients support TOPIC_DELETION_DISABLED. */
 const DISABLED_ERROR_FROM = 3;

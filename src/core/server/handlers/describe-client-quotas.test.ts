@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 type Request = RequestOf<typeof Apis.DescribeClientQuotas>;
 type Components = NonNullable<Request["components"]>;

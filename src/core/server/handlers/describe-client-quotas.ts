@@ -1,7 +1,7 @@
-import type { ClientQuotaImage } from "../../metadata/image.js";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { handler } from "../front/handler.js";
+import type { ClientQuotaImage } from "../../metadata/image.ts";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { handler } from "../front/handler.ts";
 
 type Component = NonNullable<RequestOf<typeof Apis.DescribeClientQuotas>["components"]>[number];
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 test("DescribeCluster lists live brokers, and includes fenced brokers on request", () => {
   const bench = new FrontBench();

@@ -1,12 +1,12 @@
-import { supportsControllerRegistration } from "../../metadata/feature-levels.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
-import { clusterOperations, NO_OPERATIONS } from "./authorized-operations.js";
-import { brokerNodes, randomAliveBrokerId } from "./cluster-view.js";
-import { PRIVATE_OPERATIONS, servePrivately } from "./private-operations.js";
+import { supportsControllerRegistration } from "../../metadata/feature-levels.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { ServerScope } from "../front/scope.ts";
+import { clusterOperations, NO_OPERATIONS } from "./authorized-operations.ts";
+import { brokerNodes, randomAliveBrokerId } from "./cluster-view.ts";
+import { PRIVATE_OPERATIONS, servePrivately } from "./private-operations.ts";
 
 type Node = ResponseOf<typeof Apis.DescribeCluster>["brokers"][number];
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConfigResource } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { ConfigResource } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 const { topic, broker, brokerLogger, clientMetrics, group } = ConfigResource;
 

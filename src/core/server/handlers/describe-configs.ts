@@ -6,21 +6,21 @@ import {
   describeCluster,
   describeGroup,
   describeTopic,
-} from "../../config/describe.js";
-import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
-import { topicNameError } from "../../metadata/topic-names.js";
-import type { TimerTask } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { encodeElements } from "../../protocol/codec.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { elementSchema, type Input, type Value } from "../../protocol/schema.js";
-import type { EncodedElements } from "../../protocol/wire.js";
-import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { sharedHandler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
-import { nodeIdError } from "./node-resource.js";
+} from "../../config/describe.ts";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.ts";
+import { topicNameError } from "../../metadata/topic-names.ts";
+import type { TimerTask } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { encodeElements } from "../../protocol/codec.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import { elementSchema, type Input, type Value } from "../../protocol/schema.ts";
+import type { EncodedElements } from "../../protocol/wire.ts";
+import { API_RULES, type Rule } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { sharedHandler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { ServerScope } from "../front/scope.ts";
+import { nodeIdError } from "./node-resource.ts";
 
 type Resource = Value<typeof Apis.DescribeConfigs.request>["resources"][number];
 

@@ -1,14 +1,14 @@
-import { type DescribedGroup, errorDescription } from "../../groups/group-description.js";
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import { respondInSlices } from "../front/sliced-response.js";
-import { groupOperations } from "./authorized-operations.js";
-import { encodeGroups } from "./described-groups.js";
+import { type DescribedGroup, errorDescription } from "../../groups/group-description.ts";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import { respondInSlices } from "../front/sliced-response.ts";
+import { groupOperations } from "./authorized-operations.ts";
+import { encodeGroups } from "./described-groups.ts";
 
 const GROUP = elementSchema(Apis.DescribeGroups.response, "groups");
 const OPERATIONS_VERSION = 3;

@@ -1,15 +1,15 @@
-import type { Task } from "../../base/tasks.js";
-import { topicNameError } from "../../metadata/topic-names.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import type { DescribeProducersResponse } from "../../protocol/messages/61-describe-producers.js";
-import type { Input } from "../../protocol/schema.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { BrokerScope } from "../front/scope.js";
-import { respondInSlices, type Slices } from "../front/sliced-response.js";
+import type { Task } from "../../base/tasks.ts";
+import { topicNameError } from "../../metadata/topic-names.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import type { DescribeProducersResponse } from "../../protocol/messages/61-describe-producers.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { respondInSlices, type Slices } from "../front/sliced-response.ts";
 
 type TopicResponse = NonNullable<Input<typeof DescribeProducersResponse>["topics"]>[number];
 type PartitionResponse = NonNullable<TopicResponse["partitions"]>[number];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 /** Returns a three-broker cluster with the topics `a` (3 partitions), `b` (2) and `c` (1). */
 function threeTopics() {

@@ -1,13 +1,13 @@
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { DescribeTransactionsResponse } from "../../protocol/messages/65-describe-transactions.js";
-import type { ElementOf, Input } from "../../protocol/schema.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import type { TransactionCoordinator } from "../../transactions/transaction-coordinator.js";
-import { authorize, isAuthorized } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import { respondInSlices } from "../front/sliced-response.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { DescribeTransactionsResponse } from "../../protocol/messages/65-describe-transactions.ts";
+import type { ElementOf, Input } from "../../protocol/schema.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import type { TransactionCoordinator } from "../../transactions/transaction-coordinator.ts";
+import { authorize, isAuthorized } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import { respondInSlices } from "../front/sliced-response.ts";
 
 type TransactionResponse = ElementOf<Input<typeof DescribeTransactionsResponse>["transactionStates"]>;
 

@@ -1,7 +1,7 @@
-import { repeatedValues } from "../../base/repeats.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { sharedHandler } from "../front/handler.js";
+import { repeatedValues } from "../../base/repeats.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { sharedHandler } from "../front/handler.ts";
 
 type Result = ResponseOf<typeof Apis.DescribeUserScramCredentials>["results"][number];
 

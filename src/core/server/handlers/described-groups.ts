@@ -1,7 +1,7 @@
-import type { Task } from "../../base/tasks.js";
-import type { Schema } from "../../protocol/schema.js";
-import type { EncodedElements } from "../../protocol/wire.js";
-import { joinElements, type Slices } from "../front/sliced-response.js";
+import type { Task } from "../../base/tasks.ts";
+import type { Schema } from "../../protocol/schema.ts";
+import type { EncodedElements } from "../../protocol/wire.ts";
+import { joinElements, type Slices } from "../front/sliced-response.ts";
 
 /** A member has a subscription and an assignment, so it costs as much as several simple entries. */
 const ENTRIES_PER_MEMBER = 10;

@@ -1,7 +1,7 @@
-import { type Api, type ApiName, Apis } from "../../protocol/apis.js";
-import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
-import { listenersOf } from "../front/handler.js";
-import { API_REGISTRY, type ServedApi } from "./registry.js";
+import { type Api, type ApiName, Apis } from "../../protocol/apis.ts";
+import { API_RULES, type Rule } from "../../security/authorizer-rules.ts";
+import { listenersOf } from "../front/handler.ts";
+import { API_REGISTRY, type ServedApi } from "./registry.ts";
 
 const START = "<!-- written by scripts/supported.mjs -->";
 const END = "<!-- end -->";

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { testUuid } from "../../metadata/controller.test.support.js";
-import type { TopicImage } from "../../metadata/image.js";
-import { Apis, type ResponseOf } from "../../protocol/apis.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { FrontBench, type TestClient } from "../front/front.test.support.js";
-import { NO_OPERATIONS } from "./authorized-operations.js";
-import { EncodedTopics } from "./encoded-topics.js";
-import { TopicView } from "./topic-view.js";
+import { testUuid } from "../../metadata/controller.test.support.ts";
+import type { TopicImage } from "../../metadata/image.ts";
+import { Apis, type ResponseOf } from "../../protocol/apis.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { FrontBench, type TestClient } from "../front/front.test.support.ts";
+import { NO_OPERATIONS } from "./authorized-operations.ts";
+import { EncodedTopics } from "./encoded-topics.ts";
+import { TopicView } from "./topic-view.ts";
 
 type Topics = ResponseOf<typeof Apis.Metadata>["topics"];
 

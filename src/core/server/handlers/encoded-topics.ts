@@ -1,9 +1,9 @@
-import type { ClusterImage, TopicImage, TopicsImage } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { encodeInto } from "../../protocol/codec.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { EncodedElements, grow, Writer } from "../../protocol/wire.js";
-import { isError, type MetadataTopic, type TopicView } from "./topic-view.js";
+import type { ClusterImage, TopicImage, TopicsImage } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { encodeInto } from "../../protocol/codec.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { EncodedElements, grow, Writer } from "../../protocol/wire.ts";
+import { isError, type MetadataTopic, type TopicView } from "./topic-view.ts";
 
 /** Initial buffer size for a selection of topics. */
 const INITIAL_BYTES = 64 * 1024;

@@ -1,6 +1,6 @@
-import { Apis } from "../../protocol/apis.js";
-import { handler } from "../front/handler.js";
-import { producerError } from "./producer-error.js";
+import { Apis } from "../../protocol/apis.ts";
+import { handler } from "../front/handler.ts";
+import { producerError } from "./producer-error.ts";
 
 /** First version whose clients support PRODUCER_FENCED. */
 const FENCED_FROM = 2;

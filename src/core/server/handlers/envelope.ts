@@ -1,18 +1,18 @@
-import { concatBytes, EMPTY_BYTES } from "../../base/bytes.js";
-import { addressFromBytes } from "../../base/network-address.js";
-import { type Api, Apis, apiByKey } from "../../protocol/apis.js";
-import { decode } from "../../protocol/codec.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { type DecodedRequestHeader, decodeRequestHeader } from "../../protocol/frames.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { Value } from "../../protocol/schema.js";
-import { PROPAGATION_WAIT_MS } from "../controller/metadata-propagation.js";
-import type { Dispatcher } from "../front/dispatcher.js";
-import { encodeOrFail } from "../front/encoded-response.js";
-import { type Handler, handler } from "../front/handler.js";
-import { decodePrincipal } from "../front/principal.js";
-import { Request, type Responder } from "../front/request.js";
-import type { ControllerScope } from "../front/scope.js";
+import { concatBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import { addressFromBytes } from "../../base/network-address.ts";
+import { type Api, Apis, apiByKey } from "../../protocol/apis.ts";
+import { decode } from "../../protocol/codec.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { type DecodedRequestHeader, decodeRequestHeader } from "../../protocol/frames.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import type { Value } from "../../protocol/schema.ts";
+import { PROPAGATION_WAIT_MS } from "../controller/metadata-propagation.ts";
+import type { Dispatcher } from "../front/dispatcher.ts";
+import { encodeOrFail } from "../front/encoded-response.ts";
+import { type Handler, handler } from "../front/handler.ts";
+import { decodePrincipal } from "../front/principal.ts";
+import { Request, type Responder } from "../front/request.ts";
+import type { ControllerScope } from "../front/scope.ts";
 
 type EnvelopeApi = typeof Apis.Envelope;
 

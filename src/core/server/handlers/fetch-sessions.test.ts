@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AclOperation, AclPattern, AclPermission, AclResource } from "../../metadata/acls.js";
-import { Apis } from "../../protocol/apis.js";
-import { errorName } from "../../protocol/errors.js";
-import { StandardAuthorizer } from "../../security/authorizer.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { AclOperation, AclPattern, AclPermission, AclResource } from "../../metadata/acls.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { errorName } from "../../protocol/errors.ts";
+import { StandardAuthorizer } from "../../security/authorizer.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 const MAX_WAIT_MS = 500;
 const TOPICS = ["a", "b", "c"];

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DiskError } from "../../ports/disk.js";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { FetchSession } from "../../replication/operations/fetch-session.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import type { Log } from "../../storage/log.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { DiskError } from "../../ports/disk.ts";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { FetchSession } from "../../replication/operations/fetch-session.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import type { Log } from "../../storage/log.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 test("a follower that repeatedly restarts its fetch session leaks nothing on its connection", () => {
   const bench = new FrontBench();

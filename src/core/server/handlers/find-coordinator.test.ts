@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 test("the first FindCoordinator request creates __consumer_offsets and waits for its leaders", () => {
   const bench = new FrontBench({ "offsets.topic.num.partitions": "5", "offsets.topic.replication.factor": "3" });

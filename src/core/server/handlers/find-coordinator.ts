@@ -1,13 +1,13 @@
-import { isUuid } from "../../base/uuid.js";
-import { COORDINATOR_TYPES, SHARE_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
-import { brokerNode } from "./cluster-view.js";
+import { isUuid } from "../../base/uuid.ts";
+import { COORDINATOR_TYPES, SHARE_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
+import { API_RULES, type Rule } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { brokerNode } from "./cluster-view.ts";
 
 /** Authorization rules by key type. */
 const RULES: readonly Rule[] = [

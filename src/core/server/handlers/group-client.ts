@@ -1,5 +1,5 @@
-import type { GroupClient } from "../../groups/group-request.js";
-import type { RequestContext } from "../front/request-context.js";
+import type { GroupClient } from "../../groups/group-request.ts";
+import type { RequestContext } from "../front/request-context.ts";
 
 /** Returns the client's identity as shown in group descriptions. */
 export function groupClient(request: {

@@ -1,5 +1,5 @@
-import { GROUP_VERSION } from "../../metadata/feature-levels.js";
-import type { ServerScope } from "../front/scope.js";
+import { GROUP_VERSION } from "../../metadata/feature-levels.ts";
+import type { ServerScope } from "../front/scope.ts";
 
 /**
  * Returns whether both the cluster's feature level and the broker's config enable consumer groups.

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
-import { FrontBench, type TestClient } from "../front/front.test.support.js";
+import { type Api, Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { FrontBench, type TestClient } from "../front/front.test.support.ts";
 
 // Tests the group APIs with encoded requests and responses, in every version.
 

@@ -1,5 +1,5 @@
-import { Apis } from "../../protocol/apis.js";
-import { handler } from "../front/handler.js";
+import { Apis } from "../../protocol/apis.ts";
+import { handler } from "../front/handler.ts";
 
 export const heartbeat = handler({
   api: Apis.Heartbeat,

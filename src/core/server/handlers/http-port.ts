@@ -1,5 +1,5 @@
-import { ACL_WILDCARD, AclOperation, AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import type { BrokerCall } from "../front/private-call.js";
+import { ACL_WILDCARD, AclOperation, AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import type { BrokerCall } from "../front/private-call.ts";
 
 /** Events name every topic and group, so a console with fewer rights must not find them by itself. */
 export function respondWithHttpPort({ request, scope }: BrokerCall<"includeHttpPort">): void {

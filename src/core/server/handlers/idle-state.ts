@@ -1,12 +1,12 @@
 // The brokers' side of `holdfast group prune` and `holdfast transaction prune`. A request covers only one shard.
 
-import type { ShardContext } from "../../coordinator/shard.js";
-import { idleSinceMs } from "../../groups/offsets/expiry.js";
-import { type CoordinatorType, GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { NO_LEADER } from "../../metadata/image.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { TransactionShard } from "../../transactions/transaction-shard.js";
-import type { Audit, BrokerCall } from "../front/private-call.js";
+import type { ShardContext } from "../../coordinator/shard.ts";
+import { idleSinceMs } from "../../groups/offsets/expiry.ts";
+import { type CoordinatorType, GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { NO_LEADER } from "../../metadata/image.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { TransactionShard } from "../../transactions/transaction-shard.ts";
+import type { Audit, BrokerCall } from "../front/private-call.ts";
 
 type Call = BrokerCall<"listIdleGroups" | "listIdleTransactions" | "pruneTransactions">;
 type Respond = (ids: string[]) => void;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 const IDEMPOTENT = { transactionalId: null, transactionTimeoutMs: 60_000 };
 const BLOCK = { errorCode: 0, producerIdStart: 5000, producerIdLen: 1000 };

@@ -1,18 +1,18 @@
-import { CLUSTER_NAME } from "../../metadata/acls.js";
-import { TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../protocol/records/batch.js";
-import type { StandardAuthorizer } from "../../security/authorizer.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { transactionBytes } from "../../transactions/transaction.js";
-import type { ProducerIdReceiver } from "../broker/producer-id-pool.js";
-import { authorize, logDenial } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
-import { whenCoordinated } from "../front/when-coordinated.js";
-import { producerError } from "./producer-error.js";
+import { CLUSTER_NAME } from "../../metadata/acls.ts";
+import { TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID } from "../../protocol/records/batch.ts";
+import type { StandardAuthorizer } from "../../security/authorizer.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { transactionBytes } from "../../transactions/transaction.ts";
+import type { ProducerIdReceiver } from "../broker/producer-id-pool.ts";
+import { authorize, logDenial } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { whenCoordinated } from "../front/when-coordinated.ts";
+import { producerError } from "./producer-error.ts";
 
 type InitProducerIdApi = typeof Apis.InitProducerId;
 

@@ -1,8 +1,8 @@
-import type { JoinResponse } from "../../groups/group-request.js";
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { handler } from "../front/handler.js";
-import { groupClient } from "./group-client.js";
+import type { JoinResponse } from "../../groups/group-request.ts";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { handler } from "../front/handler.ts";
+import { groupClient } from "./group-client.ts";
 
 /**
  * JoinGroup (key 11): adds a member to a classic group. Version 0 has no rebalance timeout and uses

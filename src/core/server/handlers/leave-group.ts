@@ -1,6 +1,6 @@
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { handler } from "../front/handler.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { handler } from "../front/handler.ts";
 
 /**
  * First version in which a request can name several members, and the response has an error for each

@@ -1,9 +1,9 @@
-import { ConfigResource, parseConfigKey } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { handler } from "../front/handler.js";
-import type { BrokerScope } from "../front/scope.js";
-import { brokerNodes } from "./cluster-view.js";
+import { ConfigResource, parseConfigKey } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { handler } from "../front/handler.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { brokerNodes } from "./cluster-view.ts";
 
 const { topic, broker, brokerLogger, clientMetrics, group } = ConfigResource;
 /** Resource types, in the order of Kafka's response. */

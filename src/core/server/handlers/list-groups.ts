@@ -1,9 +1,9 @@
-import { Apis } from "../../protocol/apis.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { isAuthorized } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import { respondInSlices } from "../front/sliced-response.js";
+import { Apis } from "../../protocol/apis.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { isAuthorized } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import { respondInSlices } from "../front/sliced-response.ts";
 
 const GROUP = elementSchema(Apis.ListGroups.response, "groups");
 

@@ -1,13 +1,13 @@
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { DEBUGGING_REPLICA, type ListOffsetsResponse } from "../../protocol/messages/02-list-offsets.js";
-import type { Input } from "../../protocol/schema.js";
-import { ListOffsetsQuery, type OffsetReader, OffsetSpec } from "../../replication/operations/list-offsets.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { ConnectionObserver, Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { DEBUGGING_REPLICA, type ListOffsetsResponse } from "../../protocol/messages/02-list-offsets.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { ListOffsetsQuery, type OffsetReader, OffsetSpec } from "../../replication/operations/list-offsets.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { ConnectionObserver, Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
 
 type ListOffsets = typeof Apis.ListOffsets;
 type TopicResponse = NonNullable<Input<typeof ListOffsetsResponse>["topics"]>[number];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 const IDS = ["app-1", "app-2", "app-x", "billing", "payments"];
 

@@ -1,13 +1,13 @@
-import { expandedSize, MATCHES_PER_SLICE, MAX_REGEX_SIZE, matchCost } from "../../base/regex-size.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { elementSchema } from "../../protocol/schema.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { isTransactionState, type Transaction } from "../../transactions/transaction.js";
-import { isAuthorized } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import { ENTRIES_PER_SLICE, respondInSlices } from "../front/sliced-response.js";
+import { expandedSize, MATCHES_PER_SLICE, MAX_REGEX_SIZE, matchCost } from "../../base/regex-size.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { isTransactionState, type Transaction } from "../../transactions/transaction.ts";
+import { isAuthorized } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import { ENTRIES_PER_SLICE, respondInSlices } from "../front/sliced-response.ts";
 
 type Body = Request<typeof Apis.ListTransactions>["body"];
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ZERO_UUID } from "../../base/uuid.js";
-import { testUuid } from "../../metadata/controller.test.support.js";
-import { ConfigResource } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { FrontBench, type TestClient } from "../front/front.test.support.js";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { testUuid } from "../../metadata/controller.test.support.ts";
+import { ConfigResource } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { FrontBench, type TestClient } from "../front/front.test.support.ts";
 
 /** Returns three brokers that host the two-partition topic `a`. */
 function threeBrokers(properties: Record<string, string> = {}) {

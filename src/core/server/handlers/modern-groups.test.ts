@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StatusCode } from "../../groups/streams/status.js";
-import { type Api, Apis, type ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Input } from "../../protocol/schema.js";
-import { FrontBench } from "../front/front.test.support.js";
+import { StatusCode } from "../../groups/streams/status.ts";
+import { type Api, Apis, type ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { FrontBench } from "../front/front.test.support.ts";
 
 /** Returns a broker with the topics "a" and "b" that coordinates all groups. */
 function withCoordinator(properties: Record<string, string> = {}) {

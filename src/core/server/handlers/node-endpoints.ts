@@ -1,6 +1,6 @@
-import type { FetchResponse } from "../../protocol/messages/01-fetch.js";
-import type { Input } from "../../protocol/schema.js";
-import type { ServerScope } from "../front/scope.js";
+import type { FetchResponse } from "../../protocol/messages/01-fetch.ts";
+import type { Input } from "../../protocol/schema.ts";
+import type { ServerScope } from "../front/scope.ts";
 
 type NodeEndpoint = NonNullable<Input<typeof FetchResponse>["nodeEndpoints"]>[number];
 

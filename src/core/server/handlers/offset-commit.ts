@@ -1,14 +1,14 @@
-import type { EventFeed } from "../../base/events.js";
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import type { CommitTopic, CommitTopicResult } from "../../groups/group-request.js";
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { OffsetCommitRequest } from "../../protocol/messages/08-offset-commit.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
+import type { EventFeed } from "../../base/events.ts";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import type { CommitTopic, CommitTopicResult } from "../../groups/group-request.ts";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { OffsetCommitRequest } from "../../protocol/messages/08-offset-commit.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
 
 /** First version in which topics are identified by id. */
 const TOPIC_ID_VERSION = 10;

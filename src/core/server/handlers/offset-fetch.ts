@@ -1,20 +1,20 @@
-import { type Task, wait } from "../../base/tasks.js";
-import { ZERO_UUID } from "../../base/uuid.js";
-import type { FetchedTopic, FetchResult, FetchTopic } from "../../groups/group-request.js";
-import { noOffset } from "../../groups/offsets/fetch.js";
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { encodeElements } from "../../protocol/codec.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { OffsetFetchRequest } from "../../protocol/messages/09-offset-fetch.js";
-import { elementSchema } from "../../protocol/schema.js";
-import type { EncodedElements } from "../../protocol/wire.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize, isAuthorized } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
-import { joinElements, respondInSlices, type Slices } from "../front/sliced-response.js";
+import { type Task, wait } from "../../base/tasks.ts";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import type { FetchedTopic, FetchResult, FetchTopic } from "../../groups/group-request.ts";
+import { noOffset } from "../../groups/offsets/fetch.ts";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { encodeElements } from "../../protocol/codec.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { OffsetFetchRequest } from "../../protocol/messages/09-offset-fetch.ts";
+import { elementSchema } from "../../protocol/schema.ts";
+import type { EncodedElements } from "../../protocol/wire.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize, isAuthorized } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { joinElements, respondInSlices, type Slices } from "../front/sliced-response.ts";
 
 /** First version in which a group-level error has its own field. */
 const GROUP_ERROR_VERSION = 2;

@@ -1,10 +1,10 @@
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { checkEpoch } from "../../replication/operations/partition-read.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { checkEpoch } from "../../replication/operations/partition-read.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
 
 interface EpochEnd {
   readonly errorCode: number;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Acl, AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../metadata/acls.js";
-import { Apis, type RequestOf } from "../../protocol/apis.js";
-import { OWN_REQUEST_FIELDS } from "../../protocol/describe-cluster-fields.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import { authorizerWith } from "../../security/authorizer.test.support.js";
-import { AuditLog } from "../audit/audit-log.js";
-import { FrontBench } from "../front/front.test.support.js";
-import { PRIVATE_OPERATIONS } from "./private-operations.js";
+import { type Acl, AclOperation, AclPattern, AclPermission, AclResource, CLUSTER_NAME } from "../../metadata/acls.ts";
+import { Apis, type RequestOf } from "../../protocol/apis.ts";
+import { OWN_REQUEST_FIELDS } from "../../protocol/describe-cluster-fields.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import { authorizerWith } from "../../security/authorizer.test.support.ts";
+import { AuditLog } from "../audit/audit-log.ts";
+import { FrontBench } from "../front/front.test.support.ts";
+import { PRIVATE_OPERATIONS } from "./private-operations.ts";
 
 type Role = keyof typeof PRIVATE_OPERATIONS;
 /** An operation on a topic, or else on the cluster. */

@@ -1,14 +1,14 @@
 // Holdfast's own operations. Each is a tagged field of DescribeCluster, which Apache Kafka ignores.
 
-import type { Task } from "../../base/tasks.js";
-import { CLUSTER_NAME } from "../../metadata/acls.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
-import { configuredAccess } from "../../security/configured-access.js";
-import { UndoError } from "../../undo/errors.js";
-import type { Change } from "../audit/changes.js";
-import { beginRestore, finishRestore, noteOutcome, purgeKept } from "../controller/undo-decisions.js";
-import { authorize } from "../front/access.js";
+import type { Task } from "../../base/tasks.ts";
+import { CLUSTER_NAME } from "../../metadata/acls.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { API_RULES, type Rule } from "../../security/authorizer-rules.ts";
+import { configuredAccess } from "../../security/configured-access.ts";
+import { UndoError } from "../../undo/errors.ts";
+import type { Change } from "../audit/changes.ts";
+import { beginRestore, finishRestore, noteOutcome, purgeKept } from "../controller/undo-decisions.ts";
+import { authorize } from "../front/access.ts";
 import type {
   Audit,
   BrokerCall,
@@ -16,14 +16,14 @@ import type {
   PrivateField,
   PrivateRequest,
   PrivateResponse,
-} from "../front/private-call.js";
-import type { BrokerScope, ControllerScope, ServerScope } from "../front/scope.js";
-import { respondWithApplications, respondWithBounds } from "./applications.js";
-import { respondToBackup } from "./backup-state.js";
-import { respondWithClients } from "./connected-clients.js";
-import { respondWithHttpPort } from "./http-port.js";
-import { listIdleGroups, listIdleTransactions, pruneTransactions } from "./idle-state.js";
-import { respondWithRetention } from "./retention-preview.js";
+} from "../front/private-call.ts";
+import type { BrokerScope, ControllerScope, ServerScope } from "../front/scope.ts";
+import { respondWithApplications, respondWithBounds } from "./applications.ts";
+import { respondToBackup } from "./backup-state.ts";
+import { respondWithClients } from "./connected-clients.ts";
+import { respondWithHttpPort } from "./http-port.ts";
+import { listIdleGroups, listIdleTransactions, pruneTransactions } from "./idle-state.ts";
+import { respondWithRetention } from "./retention-preview.ts";
 import {
   copyKept,
   eraseCopy,
@@ -35,7 +35,7 @@ import {
   restore,
   restorePositions,
   sourceOf,
-} from "./undo.js";
+} from "./undo.ts";
 
 const RULES = API_RULES.DescribeCluster;
 /** A client may send a name that would not fit into an error message. */

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { BrokerEvent } from "../../base/events.js";
-import { ConfigResource } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { Log } from "../../storage/log.js";
-import { batchOf, readNow } from "../../storage/testing/batches.js";
-import { FrontBench, type TestClient } from "../front/front.test.support.js";
+import type { BrokerEvent } from "../../base/events.ts";
+import { ConfigResource } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { Log } from "../../storage/log.ts";
+import { batchOf, readNow } from "../../storage/testing/batches.ts";
+import { FrontBench, type TestClient } from "../front/front.test.support.ts";
 
 // Such records bypassed the ACLs of Apache Kafka before the fix for CVE-2018-17196.
 test("transactional records without a transactional id fail the whole request", () => {

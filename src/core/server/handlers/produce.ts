@@ -1,20 +1,20 @@
-import { isInternalTopic } from "../../metadata/coordinator-types.js";
-import { METADATA_TOPIC } from "../../metadata/topic-names.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.js";
-import type { ProduceResponse } from "../../protocol/messages/00-produce.js";
-import { MAGIC_AT } from "../../protocol/records/batch.js";
-import type { Input } from "../../protocol/schema.js";
-import { REGISTRY_CLIENT, SCHEMAS_TOPIC, takeRequiredOffset } from "../../replication/conditional-append.js";
-import { AppendOperation, type AppendPart } from "../../replication/operations/append-operation.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { appendProduced } from "../broker/large-batches.js";
-import { isTransactionalBatch } from "../broker/transactional-appends.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
-import { nodeEndpoints } from "./node-endpoints.js";
+import { isInternalTopic } from "../../metadata/coordinator-types.ts";
+import { METADATA_TOPIC } from "../../metadata/topic-names.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorMessage, errorName } from "../../protocol/errors.ts";
+import type { ProduceResponse } from "../../protocol/messages/00-produce.ts";
+import { MAGIC_AT } from "../../protocol/records/batch.ts";
+import type { Input } from "../../protocol/schema.ts";
+import { REGISTRY_CLIENT, SCHEMAS_TOPIC, takeRequiredOffset } from "../../replication/conditional-append.ts";
+import { AppendOperation, type AppendPart } from "../../replication/operations/append-operation.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { appendProduced } from "../broker/large-batches.ts";
+import { isTransactionalBatch } from "../broker/transactional-appends.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { nodeEndpoints } from "./node-endpoints.ts";
 
 const { topic: WRITE_TOPIC, transaction: WRITE_TRANSACTION } = API_RULES.Produce;
 

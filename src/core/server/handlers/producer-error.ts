@@ -1,4 +1,4 @@
-import { ErrorCode } from "../../protocol/errors.js";
+import { ErrorCode } from "../../protocol/errors.ts";
 
 /**
  * Returns the error code to send to a client that uses this version of the API. Before version

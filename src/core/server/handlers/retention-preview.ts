@@ -1,12 +1,12 @@
-import type { CoordinatorRecord } from "../../coordinator/coordinator-result.js";
-import type { GroupShard } from "../../groups/group-shard.js";
-import { expireOffsets } from "../../groups/offsets/expiry.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import { awaitedBrokers } from "../../replication/tombstone-agreement.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import { firstRetainedOffset, UNKNOWN } from "../../storage/deletion/retention-forecast.js";
-import { isAuthorized } from "../front/access.js";
-import type { BrokerCall } from "../front/private-call.js";
+import type { CoordinatorRecord } from "../../coordinator/coordinator-result.ts";
+import type { GroupShard } from "../../groups/group-shard.ts";
+import { expireOffsets } from "../../groups/offsets/expiry.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import { awaitedBrokers } from "../../replication/tombstone-agreement.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import { firstRetainedOffset, UNKNOWN } from "../../storage/deletion/retention-forecast.ts";
+import { isAuthorized } from "../front/access.ts";
+import type { BrokerCall } from "../front/private-call.ts";
 
 /** Responds to a DescribeCluster request of `holdfast retention`. It deletes nothing. */
 export function respondWithRetention({ request, scope }: BrokerCall<"includeRetention">): void {

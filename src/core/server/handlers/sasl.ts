@@ -1,11 +1,11 @@
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { AuthenticateResult } from "../../security/authentication.js";
-import { ISSUER_CHECK, isIssuerCheck } from "../../security/issuer-check.js";
-import { sharedHandler } from "../front/handler.js";
-import { recordLogin } from "../front/login-record.js";
-import type { ClientConnection } from "../front/request.js";
-import type { ServerScope } from "../front/scope.js";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { AuthenticateResult } from "../../security/authentication.ts";
+import { ISSUER_CHECK, isIssuerCheck } from "../../security/issuer-check.ts";
+import { sharedHandler } from "../front/handler.ts";
+import { recordLogin } from "../front/login-record.ts";
+import type { ClientConnection } from "../front/request.ts";
+import type { ServerScope } from "../front/scope.ts";
 
 /**
  * First version in which tokens are sent in SaslAuthenticate requests. In earlier versions, tokens

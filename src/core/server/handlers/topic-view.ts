@@ -1,9 +1,9 @@
-import { isInternalTopic } from "../../metadata/coordinator-types.js";
-import type { MetadataImage, PartitionImage, TopicImage } from "../../metadata/image.js";
-import type { Apis, ResponseOf } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { isAvailable, offlineReplicas } from "./cluster-view.js";
+import { isInternalTopic } from "../../metadata/coordinator-types.ts";
+import type { MetadataImage, PartitionImage, TopicImage } from "../../metadata/image.ts";
+import type { Apis, ResponseOf } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { isAvailable, offlineReplicas } from "./cluster-view.ts";
 
 export type MetadataTopic = ResponseOf<typeof Apis.Metadata>["topics"][number];
 type MetadataPartition = MetadataTopic["partitions"][number];

@@ -1,10 +1,10 @@
-import { concatBytes } from "../../base/bytes.js";
-import type { TopicImage } from "../../metadata/image.js";
-import type { Apis } from "../../protocol/apis.js";
-import { EncodedElements } from "../../protocol/wire.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
-import { type MetadataTopic, TopicView } from "./topic-view.js";
+import { concatBytes } from "../../base/bytes.ts";
+import type { TopicImage } from "../../metadata/image.ts";
+import type { Apis } from "../../protocol/apis.ts";
+import { EncodedElements } from "../../protocol/wire.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { type MetadataTopic, TopicView } from "./topic-view.ts";
 
 /** Minimum number of partitions for which a response uses the shared cache of encoded topics. */
 const MANY_PARTITIONS = 1000;

@@ -1,16 +1,16 @@
-import type { GroupCoordinator } from "../../groups/group-coordinator.js";
-import type { CommitTopic, CommitTopicResult } from "../../groups/group-request.js";
-import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { API_RULES } from "../../security/authorizer-rules.js";
-import type { VerificationGuard } from "../../storage/producers/verification-guard.js";
-import { admit } from "../../transactions/verifier.js";
-import { authorize } from "../front/access.js";
-import { handler } from "../front/handler.js";
-import type { Request } from "../front/request.js";
-import type { BrokerScope } from "../front/scope.js";
-import { failedTopics, mergeResults, selectExisting } from "./offset-commit.js";
+import type { GroupCoordinator } from "../../groups/group-coordinator.ts";
+import type { CommitTopic, CommitTopicResult } from "../../groups/group-request.ts";
+import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { API_RULES } from "../../security/authorizer-rules.ts";
+import type { VerificationGuard } from "../../storage/producers/verification-guard.ts";
+import { admit } from "../../transactions/verifier.ts";
+import { authorize } from "../front/access.ts";
+import { handler } from "../front/handler.ts";
+import type { Request } from "../front/request.ts";
+import type { BrokerScope } from "../front/scope.ts";
+import { failedTopics, mergeResults, selectExisting } from "./offset-commit.ts";
 
 type TxnOffsetCommit = typeof Apis.TxnOffsetCommit;
 

@@ -1,8 +1,8 @@
-import { TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { handler } from "../front/handler.js";
+import { TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { handler } from "../front/handler.ts";
 
 /**
  * WriteTxnMarkers (key 27): ends transactions in partitions led by this broker. Sent by

@@ -1,9 +1,9 @@
-import { BACKUP_PLACE, NO_MOMENT, type PlaceReport, parsePlaceReport } from "../../base/backup-time.js";
-import { escapeControls } from "../../base/control-characters.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import { durationText, type Finding, finding } from "./findings.js";
+import { BACKUP_PLACE, NO_MOMENT, type PlaceReport, parsePlaceReport } from "../../base/backup-time.ts";
+import { escapeControls } from "../../base/control-characters.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import { durationText, type Finding, finding } from "./findings.ts";
 
 const MAX_AGE = "holdfast.backup.max.age.ms";
 /** A nightly backup may take two hours. */

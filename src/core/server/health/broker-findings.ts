@@ -1,18 +1,18 @@
-import { hostPortText } from "../../base/network-address.js";
-import { nameOf } from "../../base/topic-partition.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { EffectiveBroker, NO_BROKER_OVERRIDES } from "../../config/settings.js";
-import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
-import { COORDINATOR_TYPES, internalTopicSpec } from "../../metadata/coordinator-types.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import { SCHEMAS_TOPIC } from "../../replication/conditional-append.js";
-import type { Partition } from "../../replication/partition.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import type { TierManager } from "../../replication/tiers/tier-manager.js";
-import type { LogCleaner } from "../../storage/compaction/log-cleaner.js";
-import type { RetentionAgreement } from "../broker/retention-agreement.js";
-import { abbreviate, durationText, type Finding, finding } from "./findings.js";
+import { hostPortText } from "../../base/network-address.ts";
+import { nameOf } from "../../base/topic-partition.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { EffectiveBroker, NO_BROKER_OVERRIDES } from "../../config/settings.ts";
+import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.ts";
+import { COORDINATOR_TYPES, internalTopicSpec } from "../../metadata/coordinator-types.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import { SCHEMAS_TOPIC } from "../../replication/conditional-append.ts";
+import type { Partition } from "../../replication/partition.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import type { TierManager } from "../../replication/tiers/tier-manager.ts";
+import type { LogCleaner } from "../../storage/compaction/log-cleaner.ts";
+import type { RetentionAgreement } from "../broker/retention-agreement.ts";
+import { abbreviate, durationText, type Finding, finding } from "./findings.ts";
 
 /** Time for which a leader may have records without committing any, in ms. */
 export const STALL_MS = 10_000;

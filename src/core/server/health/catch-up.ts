@@ -1,6 +1,6 @@
-import { counted } from "../../base/text.js";
-import { nameOf } from "../../base/topic-partition.js";
-import type { HoldfastNode } from "../node.js";
+import { counted } from "../../base/text.ts";
+import { nameOf } from "../../base/topic-partition.ts";
+import type { HoldfastNode } from "../node.ts";
 
 /**
  * Checks whether a node has caught up since its start, which a rolling restart must wait for. The result is then

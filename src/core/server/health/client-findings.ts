@@ -1,7 +1,7 @@
-import { hostPortText } from "../../base/network-address.js";
-import { counted } from "../../base/text.js";
-import type { ClientConnection } from "../front/request.js";
-import { abbreviate, durationText, type Finding, finding } from "./findings.js";
+import { hostPortText } from "../../base/network-address.ts";
+import { counted } from "../../base/text.ts";
+import type { ClientConnection } from "../front/request.ts";
+import { abbreviate, durationText, type Finding, finding } from "./findings.ts";
 
 /** Time without traffic after which a client's connection counts as silent, in ms. */
 const SILENCE_MS = 10_000;

@@ -1,7 +1,7 @@
-import { counted } from "../../base/text.js";
-import { nameOf, type TopicPartition } from "../../base/topic-partition.js";
-import { abbreviate, type Cause, type Finding, finding } from "./findings.js";
-import { leaderWait } from "./waits.js";
+import { counted } from "../../base/text.ts";
+import { nameOf, type TopicPartition } from "../../base/topic-partition.ts";
+import { abbreviate, type Cause, type Finding, finding } from "./findings.ts";
+import { leaderWait } from "./waits.ts";
 
 /** Time for which a voter may lack the end of the metadata log, in ms. It normally fetches four times a second. */
 const MAX_VOTER_LAG_MS = 5000;

@@ -1,12 +1,12 @@
-import { FORCE_CONFIGS, formatConfigEntry } from "../../config/emergency/forced-configs.js";
-import { parseSkippedRecords, SKIP_RECORDS } from "../../config/emergency/skipped-records.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { DiskError } from "../../ports/index.js";
-import type { Log } from "../../storage/log.js";
-import type { LogManager } from "../../storage/log-manager.js";
-import { SegmentScan } from "../../storage/log-scan.js";
-import { type Finding, finding } from "./findings.js";
+import { FORCE_CONFIGS, formatConfigEntry } from "../../config/emergency/forced-configs.ts";
+import { parseSkippedRecords, SKIP_RECORDS } from "../../config/emergency/skipped-records.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { DiskError } from "../../ports/index.ts";
+import type { Log } from "../../storage/log.ts";
+import type { LogManager } from "../../storage/log-manager.ts";
+import { SegmentScan } from "../../storage/log-scan.ts";
+import { type Finding, finding } from "./findings.ts";
 
 /** Yields a reminder of each config that an operator has set to get past a bug. */
 export function* emergencyFindings(

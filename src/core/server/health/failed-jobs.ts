@@ -1,6 +1,6 @@
-import { describeWork } from "../../base/containment.js";
-import type { Clock, FailureSink, Logger, Work } from "../../ports/index.js";
-import { durationText, type Finding, finding } from "./findings.js";
+import { describeWork } from "../../base/containment.ts";
+import type { Clock, FailureSink, Logger, Work } from "../../ports/index.ts";
+import { durationText, type Finding, finding } from "./findings.ts";
 
 export const RUNBOOK = "docs/guide/crashes.md";
 /** Number of jobs that are remembered, and of those that are reported at a time. One bug can affect every partition. */

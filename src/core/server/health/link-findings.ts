@@ -1,5 +1,5 @@
-import { type BrokenLink, nodeAtFault } from "../links/link-table.js";
-import { type Finding, finding } from "./findings.js";
+import { type BrokenLink, nodeAtFault } from "../links/link-table.ts";
+import { type Finding, finding } from "./findings.ts";
 
 const NO_ROUTE = "there is no route, or a firewall rejects the packets";
 const NO_ADDRESS = "the name does not resolve";

@@ -1,20 +1,20 @@
-import { counted } from "../../base/text.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { comparableTimeMs } from "../../metadata/controller/broker-clocks.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import type { Clock, TlsStores } from "../../ports/index.js";
-import { setTimeouts, timeoutCosts } from "../../raft/liveness-times.js";
-import type { RaftNode } from "../../raft/raft-node.js";
-import type { LogManager } from "../../storage/log-manager.js";
-import { needsAttention } from "../../storage/retained/retained-copy.js";
-import type { FailureSeries } from "../applications/failure-series.js";
-import type { GroupCause } from "../applications/group-verdict.js";
-import type { BrokerService } from "../broker/broker-service.js";
-import type { DiskTrouble } from "../disks/disk-watch.js";
-import type { LinkWatch } from "../links/link-watch.js";
-import type { WrongAddresses } from "../links/wrong-addresses.js";
-import { type BackupPlace, backupFindings, backupPlaces } from "./backup-findings.js";
+import { counted } from "../../base/text.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { comparableTimeMs } from "../../metadata/controller/broker-clocks.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import type { Clock, TlsStores } from "../../ports/index.ts";
+import { setTimeouts, timeoutCosts } from "../../raft/liveness-times.ts";
+import type { RaftNode } from "../../raft/raft-node.ts";
+import type { LogManager } from "../../storage/log-manager.ts";
+import { needsAttention } from "../../storage/retained/retained-copy.ts";
+import type { FailureSeries } from "../applications/failure-series.ts";
+import type { GroupCause } from "../applications/group-verdict.ts";
+import type { BrokerService } from "../broker/broker-service.ts";
+import type { DiskTrouble } from "../disks/disk-watch.ts";
+import type { LinkWatch } from "../links/link-watch.ts";
+import type { WrongAddresses } from "../links/wrong-addresses.ts";
+import { type BackupPlace, backupFindings, backupPlaces } from "./backup-findings.ts";
 import {
   agreementFindings,
   cleanerFindings,
@@ -23,22 +23,22 @@ import {
   minIsrFindings,
   stallFindings,
   tierFindings,
-} from "./broker-findings.js";
-import { type ClientUse, connectionFindings, memberFindings } from "./client-findings.js";
-import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-findings.js";
-import { emergencyFindings } from "./emergency-findings.js";
-import type { FailedJobs } from "./failed-jobs.js";
-import { durationText, type Finding, finding, ruleOf } from "./findings.js";
-import { historyFinding, linkFindings, linkText } from "./link-findings.js";
+} from "./broker-findings.ts";
+import { type ClientUse, connectionFindings, memberFindings } from "./client-findings.ts";
+import { assessCluster, laggingVoters, type PartitionFacts } from "./cluster-findings.ts";
+import { emergencyFindings } from "./emergency-findings.ts";
+import type { FailedJobs } from "./failed-jobs.ts";
+import { durationText, type Finding, finding, ruleOf } from "./findings.ts";
+import { historyFinding, linkFindings, linkText } from "./link-findings.ts";
 import {
   certificateFindings,
   type ProcessUsage,
   processFindings,
   scrubberFindings,
   spaceFindings,
-} from "./resource-findings.js";
-import { type StorageFacts, storageFindings } from "./storage-findings.js";
-import { quorumWait } from "./waits.js";
+} from "./resource-findings.ts";
+import { type StorageFacts, storageFindings } from "./storage-findings.ts";
+import { quorumWait } from "./waits.ts";
 
 /** Time without a controller's response after which a node is cut off, in ms. An election takes less. */
 const CUT_OFF_MS = 5000;

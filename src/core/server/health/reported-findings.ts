@@ -1,7 +1,7 @@
-import { ErrorCode } from "../../protocol/errors.js";
-import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
-import { type Finding, LEVELS } from "./findings.js";
-import { offlineFinding } from "./storage-findings.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.ts";
+import { type Finding, LEVELS } from "./findings.ts";
+import { offlineFinding } from "./storage-findings.ts";
 
 /** Returns the findings in broker `id`'s response. Those of Apache Kafka are derived from its log directories. */
 export function reportedFindings(id: number, { results, health }: DescribeLogDirsResponse): Finding[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ProcessUsage, processFindings } from "./resource-findings.js";
+import { type ProcessUsage, processFindings } from "./resource-findings.ts";
 
 const MB = 2 ** 20;
 const IDLE: ProcessUsage = {

@@ -1,8 +1,8 @@
-import { formatBytes } from "../../base/text.js";
-import type { TlsStores } from "../../ports/tls-stores.js";
-import { freeInodeShare, MIN_FREE_DISK_SHARE } from "../../storage/directories/disk-reserve.js";
-import type { LogManager } from "../../storage/log-manager.js";
-import { durationText, type Finding, finding } from "./findings.js";
+import { formatBytes } from "../../base/text.ts";
+import type { TlsStores } from "../../ports/tls-stores.ts";
+import { freeInodeShare, MIN_FREE_DISK_SHARE } from "../../storage/directories/disk-reserve.ts";
+import type { LogManager } from "../../storage/log-manager.ts";
+import { durationText, type Finding, finding } from "./findings.ts";
 
 // Findings about what a node can run out of: memory, descriptors, disk space and time.
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Log } from "../../storage/log.js";
-import { batchOfBytes } from "../../storage/testing/batches.js";
-import { appendTexts, closeCleanly, type OpenedLog, openLog, TEST_TOPIC_ID } from "../../storage/testing/opened.js";
-import { TestPorts } from "../../storage/testing/ports.js";
-import type { Finding } from "./findings.js";
-import { scrubberFindings, spaceFindings } from "./resource-findings.js";
+import type { Log } from "../../storage/log.ts";
+import { batchOfBytes } from "../../storage/testing/batches.ts";
+import { appendTexts, closeCleanly, type OpenedLog, openLog, TEST_TOPIC_ID } from "../../storage/testing/opened.ts";
+import { TestPorts } from "../../storage/testing/ports.ts";
+import type { Finding } from "./findings.ts";
+import { scrubberFindings, spaceFindings } from "./resource-findings.ts";
 
 const INODES = 400;
 const HOUR_MS = 3_600_000;

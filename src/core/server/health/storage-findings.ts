@@ -1,6 +1,6 @@
-import { counted } from "../../base/text.js";
-import { nameOf, type TopicPartition } from "../../base/topic-partition.js";
-import { abbreviate, type Finding, finding } from "./findings.js";
+import { counted } from "../../base/text.ts";
+import { nameOf, type TopicPartition } from "../../base/topic-partition.ts";
+import { abbreviate, type Finding, finding } from "./findings.ts";
 
 /** The state of a node's logs. */
 export interface StorageFacts {

@@ -1,5 +1,5 @@
 // What a cluster waits for, and how an operator ends the wait. docs/reliability.md lists all waits.
-import type { RaftNode } from "../../raft/raft-node.js";
+import type { RaftNode } from "../../raft/raft-node.ts";
 
 const REBUILD = "stop all nodes and run `holdfast recover quorum`";
 

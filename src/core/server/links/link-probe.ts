@@ -1,8 +1,8 @@
-import { awakeMs } from "../../base/awake-time.js";
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { type NoResponse, PeerLink } from "../../client/peer-link.js";
-import type { NetworkError, NodeAddress, Ports } from "../../ports/index.js";
-import type { ApiVersionsResponse, LinkReport } from "../../protocol/messages/18-api-versions.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import { type NoResponse, PeerLink } from "../../client/peer-link.ts";
+import type { NetworkError, NodeAddress, Ports } from "../../ports/index.ts";
+import type { ApiVersionsResponse, LinkReport } from "../../protocol/messages/18-api-versions.ts";
 
 /** Time for the response over a link that has worked so far, in ms. */
 const FIRST_TIMEOUT_MS = 1500;

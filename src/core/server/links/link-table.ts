@@ -1,4 +1,4 @@
-import type { LinkReport } from "../../protocol/messages/18-api-versions.js";
+import type { LinkReport } from "../../protocol/messages/18-api-versions.ts";
 
 /** Time without a sign of life after which a node may be down, in ms. While a link fails, there are two a second. */
 const ALIVE_MS = 3000;

@@ -1,16 +1,16 @@
-import { awakeMs } from "../../base/awake-time.js";
-import { hostPortText } from "../../base/network-address.js";
-import { ZERO_UUID } from "../../base/uuid.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Ports, Timer, TimerTask } from "../../ports/index.js";
-import type { LinkReport } from "../../protocol/messages/18-api-versions.js";
-import { type SetTimeout, setTimeouts } from "../../raft/liveness-times.js";
-import type { RaftNode } from "../../raft/raft-node.js";
-import { portsToBrokers } from "../../security/login/peer-ports.js";
-import { LinkProbe, type LinkProbeOwner, type LinkTarget, ProbeConnection } from "./link-probe.js";
-import { type BrokenLink, LinkTable, peersOf } from "./link-table.js";
-import { OtherHistories } from "./other-histories.js";
+import { awakeMs } from "../../base/awake-time.ts";
+import { hostPortText } from "../../base/network-address.ts";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
+import type { LinkReport } from "../../protocol/messages/18-api-versions.ts";
+import { type SetTimeout, setTimeouts } from "../../raft/liveness-times.ts";
+import type { RaftNode } from "../../raft/raft-node.ts";
+import { portsToBrokers } from "../../security/login/peer-ports.ts";
+import { LinkProbe, type LinkProbeOwner, type LinkTarget, ProbeConnection } from "./link-probe.ts";
+import { type BrokenLink, LinkTable, peersOf } from "./link-table.ts";
+import { OtherHistories } from "./other-histories.ts";
 
 /** Intervals between rounds of probes while all is well, and while a link may be broken, in ms. */
 const ROUND_MS = 4000;

@@ -1,4 +1,4 @@
-import type { LinkReport } from "../../protocol/messages/18-api-versions.js";
+import type { LinkReport } from "../../protocol/messages/18-api-versions.ts";
 
 /** Time for which a node's own word that it has joined the quorum outweighs the other nodes' reports, in ms. */
 const JOINED_MS = 10_000;

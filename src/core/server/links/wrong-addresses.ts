@@ -1,6 +1,6 @@
-import { hostPortText } from "../../base/network-address.js";
-import { type Membership, type NodeAddress, type Ports, UNKNOWN_NODE, type WrongPeer } from "../../ports/index.js";
-import { type Finding, finding } from "../health/findings.js";
+import { hostPortText } from "../../base/network-address.ts";
+import { type Membership, type NodeAddress, type Ports, UNKNOWN_NODE, type WrongPeer } from "../../ports/index.ts";
+import { type Finding, finding } from "../health/findings.ts";
 
 /** Time for which a wrong address is reported without being seen again, in ms. Probes repeat more often. */
 const REPORTED_MS = 10_000;

@@ -1,8 +1,8 @@
-import type { MutationQuota } from "../../metadata/controller/mutation-quota.js";
-import type { ApiError } from "../../metadata/controller/options.js";
-import type { Clock } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { MAX_THROTTLE_TIME_MS, type RateWindows } from "./rate.js";
+import type { MutationQuota } from "../../metadata/controller/mutation-quota.ts";
+import type { ApiError } from "../../metadata/controller/options.ts";
+import type { Clock } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { MAX_THROTTLE_TIME_MS, type RateWindows } from "./rate.ts";
 
 /**
  * Permits that accumulate while a client does not use them (Kafka: TokenBucket). A request may take

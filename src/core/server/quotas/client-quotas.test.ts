@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MetadataDelta } from "../../metadata/delta.js";
-import { type Api, Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import { encodeRequest } from "../../protocol/frames.js";
-import { StandardAuthorizer } from "../../security/authorizer.js";
-import { batchOf } from "../../storage/testing/batches.js";
-import { FrontBench, type TestClient } from "../front/front.test.support.js";
-import { handler } from "../front/handler.js";
+import { MetadataDelta } from "../../metadata/delta.ts";
+import { type Api, Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import { encodeRequest } from "../../protocol/frames.ts";
+import { StandardAuthorizer } from "../../security/authorizer.ts";
+import { batchOf } from "../../storage/testing/batches.ts";
+import { FrontBench, type TestClient } from "../front/front.test.support.ts";
+import { handler } from "../front/handler.ts";
 
 const ALTER_CLIENT_QUOTAS = 49;
 /** Client id of `TestClient`. */

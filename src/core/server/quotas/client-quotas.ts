@@ -1,13 +1,13 @@
-import { javaAddress } from "../../base/network-address.js";
-import { heapPart } from "../../config/memory/budget.js";
-import { ENTRY_BYTES } from "../../config/memory/state-kinds.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { type ClientQuota, findClientQuota, type QuotaName } from "../../metadata/client-quotas.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Clock } from "../../ports/index.js";
-import type { RequestContext } from "../front/request-context.js";
-import { ClientMutationQuota, TokenBucket } from "./client-mutations.js";
-import { Rate, type RateWindows } from "./rate.js";
+import { javaAddress } from "../../base/network-address.ts";
+import { heapPart } from "../../config/memory/budget.ts";
+import { ENTRY_BYTES } from "../../config/memory/state-kinds.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { type ClientQuota, findClientQuota, type QuotaName } from "../../metadata/client-quotas.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Clock } from "../../ports/index.ts";
+import type { RequestContext } from "../front/request-context.ts";
+import { ClientMutationQuota, TokenBucket } from "./client-mutations.ts";
+import { Rate, type RateWindows } from "./rate.ts";
 
 /** Number of tracked clients above which idle clients are evicted. */
 const CLIENT_EVICTION_THRESHOLD = 1000;

@@ -1,9 +1,9 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { Ports } from "../../ports/index.js";
-import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
-import type { BatchEnd } from "../../storage/journal/journal-format.js";
-import { type JournalTail, StoredJournal } from "../../storage/journal/stored-journal.js";
-import type { LogPart } from "./log-walk.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { Ports } from "../../ports/index.ts";
+import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import type { BatchEnd } from "../../storage/journal/journal-format.ts";
+import { type JournalTail, StoredJournal } from "../../storage/journal/stored-journal.ts";
+import type { LogPart } from "./log-walk.ts";
 
 /** Returns what a journal has after one batch of a certain log. */
 export type TailFinder = (end: BatchEnd) => JournalTail | null;

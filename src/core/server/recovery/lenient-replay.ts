@@ -1,8 +1,8 @@
-import { AssertionError } from "../../base/assert.js";
-import type { Uuid } from "../../base/uuid.js";
-import { MetadataDelta } from "../../metadata/delta.js";
-import { emptyImage, type MetadataImage } from "../../metadata/image.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
+import { AssertionError } from "../../base/assert.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import { MetadataDelta } from "../../metadata/delta.ts";
+import { emptyImage, type MetadataImage } from "../../metadata/image.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 
 /**
  * Builds an image from a metadata log in which batches may be missing. It drops the records that

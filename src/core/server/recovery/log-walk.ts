@@ -1,8 +1,8 @@
-import { isSafeInt64 } from "../../base/bytes.js";
-import type { Disk, Ports } from "../../ports/index.js";
-import { baseOffset, lastOffset, setBaseOffset } from "../../protocol/records/batch.js";
-import { LOG_SUFFIX, parseOffsetName } from "../../storage/files/file-names.js";
-import { type SegmentPart, scanSegment } from "./segment-scan.js";
+import { isSafeInt64 } from "../../base/bytes.ts";
+import type { Disk, Ports } from "../../ports/index.ts";
+import { baseOffset, lastOffset, setBaseOffset } from "../../protocol/records/batch.ts";
+import { LOG_SUFFIX, parseOffsetName } from "../../storage/files/file-names.ts";
+import { type SegmentPart, scanSegment } from "./segment-scan.ts";
 
 /** Damage that was found in the files of a log. */
 export interface FileDamage {

@@ -1,20 +1,20 @@
-import { bootstrapRecords } from "../../metadata/bootstrap.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { DiskError, type Ports } from "../../ports/index.js";
-import { decodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import { isControl, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import { ControlRecordReader, type ControlRecordSink } from "../../raft/control-records.js";
-import { readSnapshot } from "../../raft/snapshots/snapshot-reader.js";
-import type { StoredSnapshot } from "../../raft/snapshots/snapshot-store.js";
-import type { VoterSet } from "../../raft/voters/voter-set.js";
-import type { LogPosition } from "../../raft/voters/voter-verdict.js";
-import { METADATA_TOPIC, partitionDirectoryName } from "../../storage/files/file-names.js";
-import { readBootstrap } from "../bootstrap-file.js";
-import { LenientReplay } from "./lenient-replay.js";
-import { type FileDamage, offsetOfFile, segmentFiles, walkLog } from "./log-walk.js";
-import { scanSegment } from "./segment-scan.js";
+import { bootstrapRecords } from "../../metadata/bootstrap.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import { decodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import { isControl, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import { ControlRecordReader, type ControlRecordSink } from "../../raft/control-records.ts";
+import { readSnapshot } from "../../raft/snapshots/snapshot-reader.ts";
+import type { StoredSnapshot } from "../../raft/snapshots/snapshot-store.ts";
+import type { VoterSet } from "../../raft/voters/voter-set.ts";
+import type { LogPosition } from "../../raft/voters/voter-verdict.ts";
+import { METADATA_TOPIC, partitionDirectoryName } from "../../storage/files/file-names.ts";
+import { readBootstrap } from "../bootstrap-file.ts";
+import { LenientReplay } from "./lenient-replay.ts";
+import { type FileDamage, offsetOfFile, segmentFiles, walkLog } from "./log-walk.ts";
+import { scanSegment } from "./segment-scan.ts";
 
 /** Everything that can still be read from the metadata log of a stopped node. */
 export interface SalvagedMetadata {

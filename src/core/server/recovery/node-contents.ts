@@ -1,11 +1,11 @@
-import type { NodeConfig } from "../../config/node-config.js";
-import { DiskError, type Ports } from "../../ports/index.js";
-import { readVoterFile } from "../../raft/voters/voter-file.js";
-import { readMetaProperties } from "../../storage/directories/meta-properties.js";
-import { readInventory } from "../../storage/inventory/inventory-file.js";
-import type { FileDamage } from "./log-walk.js";
-import { metadataLogPath, type SalvagedMetadata, salvageMetadata } from "./metadata-salvage.js";
-import { withExpectedEnd } from "./stored-logs.js";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import { readVoterFile } from "../../raft/voters/voter-file.ts";
+import { readMetaProperties } from "../../storage/directories/meta-properties.ts";
+import { readInventory } from "../../storage/inventory/inventory-file.ts";
+import type { FileDamage } from "./log-walk.ts";
+import { metadataLogPath, type SalvagedMetadata, salvageMetadata } from "./metadata-salvage.ts";
+import { withExpectedEnd } from "./stored-logs.ts";
 
 /** The directories of a node that is not running. */
 export interface NodeFiles {

@@ -1,22 +1,22 @@
-import { concatBytes } from "../../base/bytes.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { MetadataFloors } from "../../metadata/restored-metadata.js";
-import { withRetentionHold } from "../../metadata/retention-hold.js";
-import type { Ports } from "../../ports/index.js";
-import { encode } from "../../protocol/codec.js";
-import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
-import { SnapshotFooterRecord } from "../../protocol/raft/snapshot-footer.js";
-import { SnapshotHeaderRecord } from "../../protocol/raft/snapshot-header.js";
-import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
-import { ControlType, controlKey } from "../../protocol/records/control.js";
-import { kraftVersionRecord, votersRecord } from "../../raft/control-records.js";
-import { localEndpoints } from "../../raft/raft-options.js";
-import { setVoterClaim, trustVoter } from "../../raft/voters/voter-file.js";
-import { KRAFT_VERSIONS, VoterSet } from "../../raft/voters/voter-set.js";
-import { METADATA_TOPIC, offsetName, setAsideName } from "../../storage/files/file-names.js";
-import { StorageError } from "../../storage/storage-error.js";
-import { metadataLogPath } from "./metadata-salvage.js";
-import type { NodeContents, NodeFiles } from "./node-contents.js";
+import { concatBytes } from "../../base/bytes.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { MetadataFloors } from "../../metadata/restored-metadata.ts";
+import { withRetentionHold } from "../../metadata/retention-hold.ts";
+import type { Ports } from "../../ports/index.ts";
+import { encode } from "../../protocol/codec.ts";
+import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.ts";
+import { SnapshotFooterRecord } from "../../protocol/raft/snapshot-footer.ts";
+import { SnapshotHeaderRecord } from "../../protocol/raft/snapshot-header.ts";
+import { buildBatch, type RecordInput } from "../../protocol/records/builder.ts";
+import { ControlType, controlKey } from "../../protocol/records/control.ts";
+import { kraftVersionRecord, votersRecord } from "../../raft/control-records.ts";
+import { localEndpoints } from "../../raft/raft-options.ts";
+import { setVoterClaim, trustVoter } from "../../raft/voters/voter-file.ts";
+import { KRAFT_VERSIONS, VoterSet } from "../../raft/voters/voter-set.ts";
+import { METADATA_TOPIC, offsetName, setAsideName } from "../../storage/files/file-names.ts";
+import { StorageError } from "../../storage/storage-error.ts";
+import { metadataLogPath } from "./metadata-salvage.ts";
+import type { NodeContents, NodeFiles } from "./node-contents.ts";
 
 /**
  * Amounts by which the rebuilt metadata raises epochs and producer ids. The lost metadata may have

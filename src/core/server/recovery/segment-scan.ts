@@ -1,5 +1,5 @@
-import { readInt32 } from "../../base/bytes.js";
-import { type Digest, DiskError, type DiskFile, type Ports } from "../../ports/index.js";
+import { readInt32 } from "../../base/bytes.ts";
+import { type Digest, DiskError, type DiskFile, type Ports } from "../../ports/index.ts";
 import {
   ATTRIBUTES_AT,
   BATCH_HEADER_BYTES,
@@ -9,7 +9,7 @@ import {
   lastOffsetDelta,
   MAGIC_AT,
   recordCount,
-} from "../../protocol/records/batch.js";
+} from "../../protocol/records/batch.ts";
 
 /** A batch that matches its CRC, or a range of bytes that contains no such batch. */
 export interface SegmentPart {

@@ -1,12 +1,12 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { Disk, Ports } from "../../ports/index.js";
-import { baseOffset, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
-import { readPartitionMetadata } from "../../storage/directories/meta-properties.js";
-import { METADATA_TOPIC, PARTITION_METADATA, parsePartitionDirectoryName } from "../../storage/files/file-names.js";
-import type { ListedLog } from "../../storage/inventory/inventory.js";
-import { readInventory } from "../../storage/inventory/inventory-file.js";
-import { readJournal, type TailFinder, tailFinder, withJournal } from "./journal-walk.js";
-import { type FileDamage, offsetOfFile, segmentFiles, walkLog } from "./log-walk.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { Disk, Ports } from "../../ports/index.ts";
+import { baseOffset, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import { readPartitionMetadata } from "../../storage/directories/meta-properties.ts";
+import { METADATA_TOPIC, PARTITION_METADATA, parsePartitionDirectoryName } from "../../storage/files/file-names.ts";
+import type { ListedLog } from "../../storage/inventory/inventory.ts";
+import { readInventory } from "../../storage/inventory/inventory-file.ts";
+import { readJournal, type TailFinder, tailFinder, withJournal } from "./journal-walk.ts";
+import { type FileDamage, offsetOfFile, segmentFiles, walkLog } from "./log-walk.ts";
 
 /** A partition's log that a log directory contains or, according to its inventory, should contain. */
 export interface StoredLog {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes } from "../../base/bytes.js";
-import { buildBatch } from "../../protocol/records/builder.js";
-import { buildEndTransactionMarker } from "../../protocol/records/control.js";
-import { offsetName } from "../../storage/files/file-names.js";
-import { TestPorts } from "../../storage/testing/ports.js";
-import { segmentFiles } from "./log-walk.js";
-import { storedRecords } from "./stored-records.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { buildBatch } from "../../protocol/records/builder.ts";
+import { buildEndTransactionMarker } from "../../protocol/records/control.ts";
+import { offsetName } from "../../storage/files/file-names.ts";
+import { TestPorts } from "../../storage/testing/ports.ts";
+import { segmentFiles } from "./log-walk.ts";
+import { storedRecords } from "./stored-records.ts";
 
 const codecs = new TestPorts();
 

@@ -1,4 +1,4 @@
-import type { Ports } from "../../ports/index.js";
+import type { Ports } from "../../ports/index.ts";
 import {
   baseOffset,
   isControl,
@@ -6,11 +6,11 @@ import {
   lastOffset,
   producerId,
   recordCount,
-} from "../../protocol/records/batch.js";
-import { ControlType, controlTypeAt } from "../../protocol/records/control.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import { type TailFinder, withJournal } from "./journal-walk.js";
-import { type LogPart, walkLog } from "./log-walk.js";
+} from "../../protocol/records/batch.ts";
+import { ControlType, controlTypeAt } from "../../protocol/records/control.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import { type TailFinder, withJournal } from "./journal-walk.ts";
+import { type LogPart, walkLog } from "./log-walk.ts";
 
 export type StoredPart =
   /** A record. The cursor is positioned at it until the next part is requested. */

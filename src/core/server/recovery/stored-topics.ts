@@ -1,10 +1,10 @@
-import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
-import { ConfigResource, type MetadataImage, type TopicImage } from "../../metadata/image.js";
-import { imageFromSnapshot, snapshotRecords } from "../../metadata/snapshot.js";
-import { isTieredTopic } from "../../metadata/tiered-topics.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { mayHaveForgottenTiering, REBUILD_EPOCHS } from "../../tiers/deleted-topics.js";
-import type { NodeContents } from "./node-contents.js";
+import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.ts";
+import { ConfigResource, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
+import { imageFromSnapshot, snapshotRecords } from "../../metadata/snapshot.ts";
+import { isTieredTopic } from "../../metadata/tiered-topics.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { mayHaveForgottenTiering, REBUILD_EPOCHS } from "../../tiers/deleted-topics.ts";
+import type { NodeContents } from "./node-contents.ts";
 
 /** What a cluster has saved in its remote store. Each image has the offset and epoch at which it was saved. */
 export interface StoredMetadata {

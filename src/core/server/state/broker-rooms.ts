@@ -1,11 +1,11 @@
-import { formatBytes } from "../../base/text.js";
-import type { Uuid } from "../../base/uuid.js";
-import { ENTRY_BYTES, STATE_RULES, type StateAdmission } from "../../config/memory/state-kinds.js";
-import type { ControllerState } from "../../metadata/controller/state.js";
-import type { PartitionImage } from "../../metadata/image.js";
-import type { BrokerHeartbeatRequest, RoomReport } from "../../protocol/messages/63-broker-heartbeat.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { weighRecords } from "./metadata-weights.js";
+import { formatBytes } from "../../base/text.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import { ENTRY_BYTES, STATE_RULES, type StateAdmission } from "../../config/memory/state-kinds.ts";
+import type { ControllerState } from "../../metadata/controller/state.ts";
+import type { PartitionImage } from "../../metadata/image.ts";
+import type { BrokerHeartbeatRequest, RoomReport } from "../../protocol/messages/63-broker-heartbeat.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
+import { weighRecords } from "./metadata-weights.ts";
 
 type Part = keyof RoomReport["free"];
 

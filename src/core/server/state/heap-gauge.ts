@@ -1,5 +1,5 @@
-import type { Logger } from "../../ports/index.js";
-import type { Usage } from "../health/resource-findings.js";
+import type { Logger } from "../../ports/index.ts";
+import type { Usage } from "../health/resource-findings.ts";
 
 /** Measures JavaScript's heap, in bytes. */
 export interface HeapMeter {

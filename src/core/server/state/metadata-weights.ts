@@ -1,18 +1,18 @@
 // The memory of the metadata on one node, and of the records that would add to it.
 
-import { ENTRY_BYTES, type Tally, textSize } from "../../config/memory/state-kinds.js";
-import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.js";
-import { clientQuotaKey } from "../../metadata/client-quotas.js";
-import type { ControllerState } from "../../metadata/controller/state.js";
-import { isInternalTopic } from "../../metadata/coordinator-types.js";
-import { ConfigResource, type MetadataImage, parseConfigKey } from "../../metadata/image.js";
+import { ENTRY_BYTES, type Tally, textSize } from "../../config/memory/state-kinds.ts";
+import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.ts";
+import { clientQuotaKey } from "../../metadata/client-quotas.ts";
+import type { ControllerState } from "../../metadata/controller/state.ts";
+import { isInternalTopic } from "../../metadata/coordinator-types.ts";
+import { ConfigResource, type MetadataImage, parseConfigKey } from "../../metadata/image.ts";
 import type {
   AccessControlEntryRecord,
   DelegationTokenRecord,
   UserScramCredentialRecord,
-} from "../../metadata/records.js";
-import { NOTE_RESOURCE } from "../../metadata/undo-notes.js";
-import type { MetadataRecord } from "../../protocol/metadata-records.js";
+} from "../../metadata/records.ts";
+import { NOTE_RESOURCE } from "../../metadata/undo-notes.ts";
+import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 
 export function* weighTopics({ topics, configs }: MetadataImage, nodeId: number, tally: Tally): Iterable<void> {
   for (const { name, partitions } of topics.byId.values())

@@ -1,9 +1,9 @@
-import { ENTRY_BYTES } from "../../config/memory/state-kinds.js";
-import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.js";
-import type { MonotonicClock } from "../../ports/index.js";
-import type { RoomReport } from "../../protocol/messages/63-broker-heartbeat.js";
-import type { Log } from "../../storage/log.js";
-import type { StateGuard } from "./state-guard.js";
+import { ENTRY_BYTES } from "../../config/memory/state-kinds.ts";
+import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import type { MonotonicClock } from "../../ports/index.ts";
+import type { RoomReport } from "../../protocol/messages/63-broker-heartbeat.ts";
+import type { Log } from "../../storage/log.ts";
+import type { StateGuard } from "./state-guard.ts";
 
 /** Time for which heartbeats repeat a report, because a new one needs a count of the state. */
 const REPORT_MS = 5000;

@@ -1,11 +1,11 @@
-import { ENTRY_BYTES, type Tally } from "../../config/memory/state-kinds.js";
-import { type CoordinatorType, GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { LogManager } from "../../storage/log-manager.js";
-import { transactionBytes } from "../../transactions/transaction.js";
-import type { BrokerService } from "../broker/broker-service.js";
-import { weighAccess, weighTopics } from "./metadata-weights.js";
-import type { StateGuard, StateSource } from "./state-guard.js";
+import { ENTRY_BYTES, type Tally } from "../../config/memory/state-kinds.ts";
+import { type CoordinatorType, GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { LogManager } from "../../storage/log-manager.ts";
+import { transactionBytes } from "../../transactions/transaction.ts";
+import type { BrokerService } from "../broker/broker-service.ts";
+import { weighAccess, weighTopics } from "./metadata-weights.ts";
+import type { StateGuard, StateSource } from "./state-guard.ts";
 
 interface Holders {
   readonly nodeId: number;

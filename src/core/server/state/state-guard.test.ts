@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STATE_KINDS, type StateKind } from "../../config/memory/state-kinds.js";
-import type { Logger, Timers, TimerTask } from "../../ports/index.js";
-import { Prefixes } from "./prefixes.js";
-import { StateGuard } from "./state-guard.js";
+import { STATE_KINDS, type StateKind } from "../../config/memory/state-kinds.ts";
+import type { Logger, Timers, TimerTask } from "../../ports/index.ts";
+import { Prefixes } from "./prefixes.ts";
+import { StateGuard } from "./state-guard.ts";
 
 const MB = 2 ** 20;
 /** A heap of this size has 300 MB for state. */

@@ -1,16 +1,16 @@
-import { sleep, type Task, TaskRunner } from "../../base/tasks.js";
-import { formatBytes } from "../../base/text.js";
+import { sleep, type Task, TaskRunner } from "../../base/tasks.ts";
+import { formatBytes } from "../../base/text.ts";
 import {
   STATE_KINDS,
   STATE_RULES,
   type StateAdmission,
   type StateKind,
   type Tally,
-} from "../../config/memory/state-kinds.js";
-import type { Logger, MonotonicClock, Timers } from "../../ports/index.js";
-import { type Finding, finding } from "../health/findings.js";
-import { HeapGauge, type HeapMeter } from "./heap-gauge.js";
-import { Prefixes } from "./prefixes.js";
+} from "../../config/memory/state-kinds.ts";
+import type { Logger, MonotonicClock, Timers } from "../../ports/index.ts";
+import { type Finding, finding } from "../health/findings.ts";
+import { HeapGauge, type HeapMeter } from "./heap-gauge.ts";
+import { Prefixes } from "./prefixes.ts";
 
 /** Heap of a node without any state. */
 const BASE_BYTES = 16 * 2 ** 20;

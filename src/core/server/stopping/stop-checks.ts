@@ -1,27 +1,27 @@
-import { nameOf } from "../../base/topic-partition.js";
-import type { ControllerChannel } from "../../client/controller-channel.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import type { Ports } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorName } from "../../protocol/errors.js";
-import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
-import type { DescribeQuorumResponse } from "../../protocol/messages/55-describe-quorum.js";
-import { portsToBrokers } from "../../security/login/peer-ports.js";
-import { METADATA_TOPIC } from "../../storage/files/file-names.js";
-import { BrokerLinks } from "../../transactions/broker-links.js";
-import { type Finding, ruleOf } from "../health/findings.js";
-import { linkFindings } from "../health/link-findings.js";
-import { reportedFindings } from "../health/reported-findings.js";
-import type { BrokenLink } from "../links/link-table.js";
+import { nameOf } from "../../base/topic-partition.ts";
+import type { ControllerChannel } from "../../client/controller-channel.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import type { Ports } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorName } from "../../protocol/errors.ts";
+import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.ts";
+import type { DescribeQuorumResponse } from "../../protocol/messages/55-describe-quorum.ts";
+import { portsToBrokers } from "../../security/login/peer-ports.ts";
+import { METADATA_TOPIC } from "../../storage/files/file-names.ts";
+import { BrokerLinks } from "../../transactions/broker-links.ts";
+import { type Finding, ruleOf } from "../health/findings.ts";
+import { linkFindings } from "../health/link-findings.ts";
+import { reportedFindings } from "../health/reported-findings.ts";
+import type { BrokenLink } from "../links/link-table.ts";
 import {
   obstacleText,
   type StopEvidence,
   type StopObstacle,
   type StopQuestion,
   stopObstacles,
-} from "./stop-obstacles.js";
+} from "./stop-obstacles.ts";
 
 type QuorumState = DescribeQuorumResponse["topics"][number]["partitions"][number];
 

@@ -1,8 +1,8 @@
-import { counted } from "../../base/text.js";
-import { nameOf, type TopicPartition } from "../../base/topic-partition.js";
-import type { MetadataImage, PartitionImage } from "../../metadata/image.js";
-import type { ImageConfigs } from "../../metadata/image-configs.js";
-import type { Finding } from "../health/findings.js";
+import { counted } from "../../base/text.ts";
+import { nameOf, type TopicPartition } from "../../base/topic-partition.ts";
+import type { MetadataImage, PartitionImage } from "../../metadata/image.ts";
+import type { ImageConfigs } from "../../metadata/image-configs.ts";
+import type { Finding } from "../health/findings.ts";
 
 export interface StopQuestion {
   /** The node to stop; null for any one node. */

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConfigResource } from "../../metadata/image.js";
-import { Apis } from "../../protocol/apis.js";
-import { errorName } from "../../protocol/errors.js";
-import { FrontBench } from "../front/front.test.support.js";
-import { encodeMetrics, type TestMetric } from "./otlp.test.support.js";
+import { ConfigResource } from "../../metadata/image.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { errorName } from "../../protocol/errors.ts";
+import { FrontBench } from "../front/front.test.support.ts";
+import { encodeMetrics, type TestMetric } from "./otlp.test.support.ts";
 
 // test/interop/telemetry.test.ts has the rules that are the same as Apache Kafka's.
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import { dataPoints, TooManyFieldsError } from "./otlp.js";
-import { encodeMetrics, type TestMetric } from "./otlp.test.support.js";
+import { SeededRandom } from "../../base/random.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import { encodeMetrics, type TestMetric } from "./otlp.test.support.ts";
+import { dataPoints, TooManyFieldsError } from "./otlp.ts";
 
 const VALUES = ["", "orders", "größe 😀", "x".repeat(300), true, false, 0, -1, 2 ** 40, 0.5];
 const RESOURCE = { group_id: "billing" };

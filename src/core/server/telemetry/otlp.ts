@@ -1,7 +1,7 @@
 // Reads the metrics that clients push, which are OpenTelemetry's MetricsData in Protobuf's wire format.
 
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import { readText } from "../../protocol/text.js";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import { readText } from "../../protocol/text.ts";
 
 /** One value of a gauge or a sum. Clients send no other types of metrics (KIP-714), so these are skipped. */
 export interface DataPoint {

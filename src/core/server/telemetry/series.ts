@@ -1,4 +1,4 @@
-import type { Attribute, DataPoint } from "./otlp.js";
+import type { Attribute, DataPoint } from "./otlp.ts";
 
 /** Maximum length of a series' name and labels together. */
 const MAX_SERIES_CHARS = 500;

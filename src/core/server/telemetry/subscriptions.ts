@@ -1,6 +1,6 @@
-import { clientMetricsDefinitions } from "../../config/catalogue.js";
-import { type ConfigsImage, parseConfigKey } from "../../metadata/image.js";
-import type { Pattern, Ports } from "../../ports/index.js";
+import { clientMetricsDefinitions } from "../../config/catalogue.ts";
+import { type ConfigsImage, parseConfigKey } from "../../metadata/image.ts";
+import type { Pattern, Ports } from "../../ports/index.ts";
 
 const DEFAULT_INTERVAL_MS = Number(clientMetricsDefinitions.get("interval.ms")?.defaultValue);
 

@@ -1,14 +1,14 @@
-import { contain } from "../../base/containment.js";
-import { sleep, type Task, TaskRunner } from "../../base/tasks.js";
-import type { ShareGroupConfig } from "../../groups/share/config.js";
-import type { Ports } from "../../ports/index.js";
-import { BATCH_HEADER_BYTES } from "../../protocol/records/batch.js";
-import { type RecordInput, recordBytes } from "../../protocol/records/builder.js";
-import { textBytes } from "../../protocol/text.js";
-import type { Partition } from "../../replication/partition.js";
-import { DeliveryState, mergeBatches, type StateBatch } from "../state-batches.js";
-import { NO_CONTENT, Originals } from "./originals.js";
-import type { DeadLetterTopics } from "./topics.js";
+import { contain } from "../../base/containment.ts";
+import { sleep, type Task, TaskRunner } from "../../base/tasks.ts";
+import type { ShareGroupConfig } from "../../groups/share/config.ts";
+import type { Ports } from "../../ports/index.ts";
+import { BATCH_HEADER_BYTES } from "../../protocol/records/batch.ts";
+import { type RecordInput, recordBytes } from "../../protocol/records/builder.ts";
+import { textBytes } from "../../protocol/text.ts";
+import type { Partition } from "../../replication/partition.ts";
+import { DeliveryState, mergeBatches, type StateBatch } from "../state-batches.ts";
+import { NO_CONTENT, Originals } from "./originals.ts";
+import type { DeadLetterTopics } from "./topics.ts";
 
 const FIRST_RETRY_MS = 50;
 const LONGEST_RETRY_MS = 2000;

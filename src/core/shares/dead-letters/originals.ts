@@ -1,11 +1,11 @@
-import { sleep, type Task, wait } from "../../base/tasks.js";
-import type { Ports } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { isControl } from "../../protocol/records/batch.js";
-import type { RecordInput } from "../../protocol/records/builder.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { Partition } from "../../replication/partition.js";
-import { LogRead } from "../../storage/log-read.js";
+import { sleep, type Task, wait } from "../../base/tasks.ts";
+import type { Ports } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { isControl } from "../../protocol/records/batch.ts";
+import type { RecordInput } from "../../protocol/records/builder.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { Partition } from "../../replication/partition.ts";
+import { LogRead } from "../../storage/log-read.ts";
 
 /** Batches are decompressed on the event loop, so the records of a larger one are not copied. */
 const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024;

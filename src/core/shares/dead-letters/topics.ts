@@ -1,13 +1,13 @@
-import { type Task, wait } from "../../base/tasks.js";
-import type { NodeConfig } from "../../config/node-config.js";
-import { ImageConfigs } from "../../metadata/image-configs.js";
-import { topicNameError } from "../../metadata/topic-names.js";
-import type { Ports } from "../../ports/index.js";
-import { Apis } from "../../protocol/apis.js";
-import { ErrorCode, errorName, isRetriable } from "../../protocol/errors.js";
-import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
-import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { BrokerLinks } from "../../transactions/broker-links.js";
+import { type Task, wait } from "../../base/tasks.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { ImageConfigs } from "../../metadata/image-configs.ts";
+import { topicNameError } from "../../metadata/topic-names.ts";
+import type { Ports } from "../../ports/index.ts";
+import { Apis } from "../../protocol/apis.ts";
+import { ErrorCode, errorName, isRetriable } from "../../protocol/errors.ts";
+import { buildBatch, type RecordInput } from "../../protocol/records/builder.ts";
+import type { ReplicaManager } from "../../replication/replica-manager.ts";
+import { BrokerLinks } from "../../transactions/broker-links.ts";
 
 /** Starts creating a topic on behalf of this broker. */
 export type CreateTopic = (name: string, configs?: readonly { name: string; value: string }[]) => void;

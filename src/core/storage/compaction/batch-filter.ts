@@ -1,5 +1,5 @@
-import { writeBigInt64, writeInt16, writeInt32, writeInt64 } from "../../base/bytes.js";
-import type { CodecId, Compression, Digest } from "../../ports/index.js";
+import { writeBigInt64, writeInt16, writeInt32, writeInt64 } from "../../base/bytes.ts";
+import type { CodecId, Compression, Digest } from "../../ports/index.ts";
 import {
   ATTRIBUTES_AT,
   attributes,
@@ -17,9 +17,9 @@ import {
   LOG_OVERHEAD_BYTES,
   maxTimestamp,
   recordCount,
-} from "../../protocol/records/batch.js";
-import { compressRecords } from "../../protocol/records/compression.js";
-import type { RecordCursor } from "../../protocol/records/cursor.js";
+} from "../../protocol/records/batch.ts";
+import { compressRecords } from "../../protocol/records/compression.ts";
+import type { RecordCursor } from "../../protocol/records/cursor.ts";
 import {
   type ExactInt64,
   timestampDelta,
@@ -27,8 +27,8 @@ import {
   varlongSize,
   writeVarint,
   writeVarlong,
-} from "../../protocol/records/varint.js";
-import type { OffsetMap } from "./offset-map.js";
+} from "../../protocol/records/varint.ts";
+import type { OffsetMap } from "./offset-map.ts";
 
 /** How much of a batch remains after filtering. */
 export type FilterOutcome = "all" | "some" | "nothing";

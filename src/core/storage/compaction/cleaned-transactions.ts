@@ -1,7 +1,7 @@
-import { isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.js";
-import { ControlType, parseControlType } from "../../protocol/records/control.js";
-import type { RecordCursor } from "../../protocol/records/cursor.js";
-import type { IndexedTransaction, TransactionIndex } from "../indexes/transaction-index.js";
+import { isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.ts";
+import { ControlType, parseControlType } from "../../protocol/records/control.ts";
+import type { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { IndexedTransaction, TransactionIndex } from "../indexes/transaction-index.ts";
 
 /**
  * Tracks transactions while a log is cleaned batch by batch, in order. Identifies aborted data,

@@ -1,8 +1,8 @@
-import type { RetentionLimits } from "../deletion/retention-limits.js";
-import type { Log } from "../log.js";
-import type { Segment } from "../segment.js";
-import { removableBelow } from "./tombstone-rules.js";
-import { ALL_RELEASED, type TombstoneAgreement } from "./tombstone-waits.js";
+import type { RetentionLimits } from "../deletion/retention-limits.ts";
+import type { Log } from "../log.ts";
+import type { Segment } from "../segment.ts";
+import { removableBelow } from "./tombstone-rules.ts";
+import { ALL_RELEASED, type TombstoneAgreement } from "./tombstone-waits.ts";
 
 /**
  * The part of a log to clean, and whether it is worth cleaning (Kafka: LogToClean,

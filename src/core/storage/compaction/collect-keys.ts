@@ -1,8 +1,8 @@
-import type { WorkerJob, WorkerResult } from "../../ports/index.js";
-import { baseOffset } from "../../protocol/records/batch.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { JobKind } from "../jobs/job-kind.js";
-import { OffsetMap, type OffsetMapMemory } from "./offset-map.js";
+import type { WorkerJob, WorkerResult } from "../../ports/index.ts";
+import { baseOffset } from "../../protocol/records/batch.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { JobKind } from "../jobs/job-kind.ts";
+import { OffsetMap, type OffsetMapMemory } from "./offset-map.ts";
 
 /** The reason why the cleaner cannot read a batch. */
 export interface BatchFlaw {

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { writeBigInt64, writeInt32 } from "../../base/bytes.js";
-import { CompressionError } from "../../ports/index.js";
-import { ErrorCode, isRetriable } from "../../protocol/errors.js";
-import { baseOffset, batchBytes, CRC_AT, computeCrc, lastOffset, recordCount } from "../../protocol/records/batch.js";
-import { type BatchOptions, buildBatch } from "../../protocol/records/builder.js";
-import { buildEndTransactionMarker } from "../../protocol/records/control.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { Log } from "../log.js";
-import type { LogConfig, StorageConfig } from "../log-config.js";
-import { OffsetLookup } from "../log-read.js";
-import { ascii, readNow } from "../testing/batches.js";
-import { closeCleanly, crashAt, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
-import { TestPorts } from "../testing/ports.js";
+import { writeBigInt64, writeInt32 } from "../../base/bytes.ts";
+import { CompressionError } from "../../ports/index.ts";
+import { ErrorCode, isRetriable } from "../../protocol/errors.ts";
+import { baseOffset, batchBytes, CRC_AT, computeCrc, lastOffset, recordCount } from "../../protocol/records/batch.ts";
+import { type BatchOptions, buildBatch } from "../../protocol/records/builder.ts";
+import { buildEndTransactionMarker } from "../../protocol/records/control.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { Log } from "../log.ts";
+import type { LogConfig, StorageConfig } from "../log-config.ts";
+import { OffsetLookup } from "../log-read.ts";
+import { ascii, readNow } from "../testing/batches.ts";
+import { closeCleanly, crashAt, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.ts";
+import { TestPorts } from "../testing/ports.ts";
 
 const COMPACT: Partial<LogConfig> = {
   compact: true,

@@ -1,4 +1,4 @@
-import { contain, fatal, workOn } from "../../base/containment.js";
+import { contain, fatal, workOn } from "../../base/containment.ts";
 import type {
   DiskCompletion,
   DiskError,
@@ -7,7 +7,7 @@ import type {
   TimerTask,
   WorkerJob,
   WorkerResult,
-} from "../../ports/index.js";
+} from "../../ports/index.ts";
 import {
   baseOffset,
   batchBytes,
@@ -18,25 +18,25 @@ import {
   lastSequence,
   producerEpoch,
   producerId,
-} from "../../protocol/records/batch.js";
-import { estimateBatchLoad } from "../../protocol/records/batch-load.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import { removeFile } from "../deletion/files.js";
-import { announceDeletion } from "../deletion/records.js";
-import { CLEANED_FILE_SUFFIX } from "../files/file-names.js";
-import type { IndexedTransaction } from "../indexes/transaction-index.js";
-import type { JobKind } from "../jobs/job-kind.js";
-import type { QueuedJob } from "../jobs/job-queue.js";
-import type { Log } from "../log.js";
-import type { Segment } from "../segment.js";
-import { deleteHorizon, type ExpiredRecords } from "./batch-filter.js";
-import { CleanedTransactions } from "./cleaned-transactions.js";
-import { type CleaningPlan, groupSegments } from "./cleaning-plan.js";
-import { type BatchFlaw, collectKeys, type KeysResult } from "./collect-keys.js";
-import { type FilterResult, filterBatches, type MarkedBatch } from "./filter-batches.js";
-import { OffsetMap, type OffsetMapMemory } from "./offset-map.js";
-import { SegmentSwap, type SwapOwner } from "./segment-swap.js";
-import { SegmentWalk, type WalkVisitor } from "./segment-walk.js";
+} from "../../protocol/records/batch.ts";
+import { estimateBatchLoad } from "../../protocol/records/batch-load.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import { removeFile } from "../deletion/files.ts";
+import { announceDeletion } from "../deletion/records.ts";
+import { CLEANED_FILE_SUFFIX } from "../files/file-names.ts";
+import type { IndexedTransaction } from "../indexes/transaction-index.ts";
+import type { JobKind } from "../jobs/job-kind.ts";
+import type { QueuedJob } from "../jobs/job-queue.ts";
+import type { Log } from "../log.ts";
+import type { Segment } from "../segment.ts";
+import { deleteHorizon, type ExpiredRecords } from "./batch-filter.ts";
+import { CleanedTransactions } from "./cleaned-transactions.ts";
+import { type CleaningPlan, groupSegments } from "./cleaning-plan.ts";
+import { type BatchFlaw, collectKeys, type KeysResult } from "./collect-keys.ts";
+import { type FilterResult, filterBatches, type MarkedBatch } from "./filter-batches.ts";
+import { OffsetMap, type OffsetMapMemory } from "./offset-map.ts";
+import { SegmentSwap, type SwapOwner } from "./segment-swap.ts";
+import { SegmentWalk, type WalkVisitor } from "./segment-walk.ts";
 
 export interface CompactionOwner {
   /**

@@ -1,7 +1,7 @@
-import type { Log } from "../log.js";
-import type { LogContext } from "../log-context.js";
-import { rollLog } from "../segment-lifecycle.js";
-import { awaitedOffset, type CleaningPlan, planAwaitedCleaning, planCleaning } from "./cleaning-plan.js";
+import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
+import { rollLog } from "../segment-lifecycle.ts";
+import { awaitedOffset, type CleaningPlan, planAwaitedCleaning, planCleaning } from "./cleaning-plan.ts";
 
 /** The state of a compacted log at the moment when the clock skipped ahead. */
 interface SkippedLog {

@@ -1,10 +1,10 @@
-import { concatBytes } from "../../base/bytes.js";
-import type { WorkerJob, WorkerResult } from "../../ports/index.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { JobKind } from "../jobs/job-kind.js";
-import { BatchFilter, type ExpiredRecords, wholeBatch } from "./batch-filter.js";
-import { type BatchFlaw, toBatchFlaw } from "./collect-keys.js";
-import { OffsetMap, type OffsetMapMemory } from "./offset-map.js";
+import { concatBytes } from "../../base/bytes.ts";
+import type { WorkerJob, WorkerResult } from "../../ports/index.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { JobKind } from "../jobs/job-kind.ts";
+import { BatchFilter, type ExpiredRecords, wholeBatch } from "./batch-filter.ts";
+import { type BatchFlaw, toBatchFlaw } from "./collect-keys.ts";
+import { OffsetMap, type OffsetMapMemory } from "./offset-map.ts";
 
 /**
  * Position of a batch, with the parameters for `BatchFilter.apply` that are known before its

@@ -1,11 +1,11 @@
-import { contain, workOn } from "../../base/containment.js";
-import type { Timer, TimerTask } from "../../ports/index.js";
-import type { Log } from "../log.js";
-import type { LogConfig } from "../log-config.js";
-import type { LogContext } from "../log-context.js";
-import { type CleaningPlan, planCleaning } from "./cleaning-plan.js";
-import { Compaction, type CompactionOwner } from "./compaction.js";
-import { DueCleanings } from "./due-cleanings.js";
+import { contain, workOn } from "../../base/containment.ts";
+import type { Timer, TimerTask } from "../../ports/index.ts";
+import type { Log } from "../log.ts";
+import type { LogConfig } from "../log-config.ts";
+import type { LogContext } from "../log-context.ts";
+import { type CleaningPlan, planCleaning } from "./cleaning-plan.ts";
+import { Compaction, type CompactionOwner } from "./compaction.ts";
+import { DueCleanings } from "./due-cleanings.ts";
 
 /** The part of `LogManager` that the cleaner uses. */
 export interface CleanerOwner {

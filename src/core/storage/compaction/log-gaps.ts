@@ -1,4 +1,4 @@
-import { type CompactionState, joined, truncated, UNCOMPACTED, unknownState } from "./tombstone-rules.js";
+import { type CompactionState, joined, truncated, UNCOMPACTED, unknownState } from "./tombstone-rules.ts";
 
 /** The part of a log's state that says which tombstones and markers are gone. */
 export type Forgotten = Omit<CompactionState, "cleanBelow">;

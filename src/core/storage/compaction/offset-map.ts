@@ -1,4 +1,4 @@
-import type { Random, Worker } from "../../ports/index.js";
+import type { Random, Worker } from "../../ports/index.ts";
 
 /** Size of a slot in bytes: a 16-byte hash and a float64 offset. */
 const SLOT_BYTES = 24;

@@ -1,9 +1,9 @@
-import { fatal, workOn } from "../../base/containment.js";
-import type { DiskCompletion, DiskError } from "../../ports/index.js";
-import { SWAP_FILE_SUFFIX } from "../files/file-names.js";
-import type { Log } from "../log.js";
-import type { Segment } from "../segment.js";
-import { discardSegments, dropTailBelow } from "../segment-lifecycle.js";
+import { fatal, workOn } from "../../base/containment.ts";
+import type { DiskCompletion, DiskError } from "../../ports/index.ts";
+import { SWAP_FILE_SUFFIX } from "../files/file-names.ts";
+import type { Log } from "../log.ts";
+import type { Segment } from "../segment.ts";
+import { discardSegments, dropTailBelow } from "../segment-lifecycle.ts";
 
 export interface SwapOwner {
   /** Called just before the old files are removed. Throws DiskError. */

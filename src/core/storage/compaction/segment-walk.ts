@@ -1,9 +1,9 @@
-import { DiskError, type DiskReadCompletion, type TimerTask } from "../../ports/index.js";
-import { ATTRIBUTES_AT, batchBytes, batchFlaw, crc } from "../../protocol/records/batch.js";
-import { BatchPlacement } from "../batch-placement.js";
-import type { Log } from "../log.js";
-import type { LogContext } from "../log-context.js";
-import type { Segment } from "../segment.js";
+import { DiskError, type DiskReadCompletion, type TimerTask } from "../../ports/index.ts";
+import { ATTRIBUTES_AT, batchBytes, batchFlaw, crc } from "../../protocol/records/batch.ts";
+import { BatchPlacement } from "../batch-placement.ts";
+import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
+import type { Segment } from "../segment.ts";
 
 /**
  * A visitor for the batches of a segment, which is read in pieces. Each piece arrives in its own

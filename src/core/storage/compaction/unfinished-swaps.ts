@@ -1,5 +1,5 @@
-import { lastOffset } from "../../protocol/records/batch.js";
-import { removeFile } from "../deletion/files.js";
+import { lastOffset } from "../../protocol/records/batch.ts";
+import { removeFile } from "../deletion/files.ts";
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
@@ -7,11 +7,11 @@ import {
   SWAP_FILE_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
-} from "../files/file-names.js";
-import type { Log } from "../log.js";
-import type { LogContext } from "../log-context.js";
-import { SegmentScan } from "../log-scan.js";
-import { Segment } from "../segment.js";
+} from "../files/file-names.ts";
+import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
+import { SegmentScan } from "../log-scan.ts";
+import { Segment } from "../segment.ts";
 
 const INDEXES = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
 

@@ -1,9 +1,9 @@
-import { REFLECTED_POLYNOMIAL } from "../../base/crc32c.js";
-import { batchBytes, batchFlaw, CRC_AT, computeCrc, crc } from "../../protocol/records/batch.js";
-import { BatchPlacement } from "../batch-placement.js";
-import type { LogHole } from "../holes.js";
-import type { Log } from "../log.js";
-import type { Segment } from "../segment.js";
+import { REFLECTED_POLYNOMIAL } from "../../base/crc32c.ts";
+import { batchBytes, batchFlaw, CRC_AT, computeCrc, crc } from "../../protocol/records/batch.ts";
+import { BatchPlacement } from "../batch-placement.ts";
+import type { LogHole } from "../holes.ts";
+import type { Log } from "../log.ts";
+import type { Segment } from "../segment.ts";
 
 /** The larger a batch, the likelier it is that other damage looks like one flipped bit. */
 const MAX_BATCH_BYTES = 2097152;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.js";
-import { DAMAGE_FILE, QUORUM_STATE } from "../files/file-names.js";
-import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG } from "../log-config.js";
-import { LogManager } from "../log-manager.js";
-import { batchOf, readNow } from "../testing/batches.js";
+import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import { DAMAGE_FILE, QUORUM_STATE } from "../files/file-names.ts";
+import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG } from "../log-config.ts";
+import { LogManager } from "../log-manager.ts";
+import { batchOf, readNow } from "../testing/batches.ts";
 import {
   appendTexts,
   closeCleanly,
@@ -13,8 +13,8 @@ import {
   openLog,
   reopenAfterCrash,
   TEST_TOPIC_ID,
-} from "../testing/opened.js";
-import { TestPorts } from "../testing/ports.js";
+} from "../testing/opened.ts";
+import { TestPorts } from "../testing/ports.ts";
 
 const DAMAGE_PATH = `/data/t-0/${DAMAGE_FILE}`;
 

@@ -1,7 +1,7 @@
-import type { Holes, LogHole, SegmentState } from "../holes.js";
-import type { LocalLog } from "../local-log.js";
-import type { LogListener } from "../log-listener.js";
-import type { Segment } from "../segment.js";
+import type { Holes, LogHole, SegmentState } from "../holes.ts";
+import type { LocalLog } from "../local-log.ts";
+import type { LogListener } from "../log-listener.ts";
+import type { Segment } from "../segment.ts";
 
 /** The part of `Log` that `LogHoles` uses. */
 export interface HolesOwner extends LocalLog {

@@ -1,17 +1,17 @@
-import { encodePartitionMetadata, META_PROPERTIES } from "../directories/meta-properties.js";
+import { encodePartitionMetadata, META_PROPERTIES } from "../directories/meta-properties.ts";
 import {
   DAMAGED_FILE_SUFFIX,
   LOG_SUFFIX,
   METADATA_TOPIC,
   PARTITION_METADATA,
   parseOffsetName,
-} from "../files/file-names.js";
-import { identityOf } from "../files/identified-write.js";
-import { statOf } from "../files/on-disk.js";
-import { claimFolder, isOthersFolder, ownsFolder, takeOverFolder } from "../inventory/folder-owner.js";
-import type { Segment } from "../segment.js";
-import type { LogHoles } from "./log-holes.js";
-import { type MisfitOwner, setAsideMisfits } from "./misfits.js";
+} from "../files/file-names.ts";
+import { identityOf } from "../files/identified-write.ts";
+import { statOf } from "../files/on-disk.ts";
+import { claimFolder, isOthersFolder, ownsFolder, takeOverFolder } from "../inventory/folder-owner.ts";
+import type { Segment } from "../segment.ts";
+import type { LogHoles } from "./log-holes.ts";
+import { type MisfitOwner, setAsideMisfits } from "./misfits.ts";
 
 /** The part of `Log` that the search for lost files uses. */
 export interface LostFilesOwner extends MisfitOwner {

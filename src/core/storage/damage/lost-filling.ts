@@ -1,4 +1,4 @@
-import { writeInt32 } from "../../base/bytes.js";
+import { writeInt32 } from "../../base/bytes.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -12,12 +12,12 @@ import {
   producerId,
   setBaseOffset,
   setPartitionLeaderEpoch,
-} from "../../protocol/records/batch.js";
-import { buildEndTransactionMarker } from "../../protocol/records/control.js";
-import type { IndexedTransaction } from "../indexes/transaction-index.js";
-import type { Log } from "../log.js";
-import { SegmentScan } from "../log-scan.js";
-import type { Filling } from "./segment-repair.js";
+} from "../../protocol/records/batch.ts";
+import { buildEndTransactionMarker } from "../../protocol/records/control.ts";
+import type { IndexedTransaction } from "../indexes/transaction-index.ts";
+import type { Log } from "../log.ts";
+import { SegmentScan } from "../log-scan.ts";
+import type { Filling } from "./segment-repair.ts";
 
 /**
  * Returns a batch that takes the place of given-up records, from `from` up to at most `to`. It has

@@ -1,9 +1,9 @@
-import { DAMAGED_FILE_SUFFIX, LOG_SUFFIX, METADATA_TOPIC, parseOffsetName } from "../files/file-names.js";
-import { tryOnCopy } from "../files/on-disk.js";
-import type { LocalLog } from "../local-log.js";
-import type { Cause } from "../retained/copy-folders.js";
-import { SetAsideFolder } from "../retained/set-aside-folder.js";
-import type { Segment } from "../segment.js";
+import { DAMAGED_FILE_SUFFIX, LOG_SUFFIX, METADATA_TOPIC, parseOffsetName } from "../files/file-names.ts";
+import { tryOnCopy } from "../files/on-disk.ts";
+import type { LocalLog } from "../local-log.ts";
+import type { Cause } from "../retained/copy-folders.ts";
+import { SetAsideFolder } from "../retained/set-aside-folder.ts";
+import type { Segment } from "../segment.ts";
 
 export const MISFIT_SUFFIX: string = LOG_SUFFIX + DAMAGED_FILE_SUFFIX;
 

@@ -8,10 +8,10 @@ import {
   lastOffsetDelta,
   MAGIC_AT,
   recordCount,
-} from "../../protocol/records/batch.js";
-import type { LogContext } from "../log-context.js";
-import { SegmentScan } from "../log-scan.js";
-import type { Segment } from "../segment.js";
+} from "../../protocol/records/batch.ts";
+import type { LogContext } from "../log-context.ts";
+import { SegmentScan } from "../log-scan.ts";
+import type { Segment } from "../segment.ts";
 
 const WINDOW_BYTES = 1048576;
 

@@ -1,5 +1,5 @@
-import type { BrokerEvent, EventFeed } from "../../base/events.js";
-import type { Ports } from "../../ports/index.js";
+import type { BrokerEvent, EventFeed } from "../../base/events.ts";
+import type { Ports } from "../../ports/index.ts";
 
 /** One finished repair of a log. */
 export interface Repair {

@@ -1,8 +1,8 @@
-import { DiskError, type Ports } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.js";
-import { OWN_FILES } from "../files/own-files.js";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { readBytes } from "../directories/meta-properties.ts";
+import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.ts";
+import { OWN_FILES } from "../files/own-files.ts";
 
 /** How far an unfinished pass of the scrubber has come. A pass takes the logs in the order of their folders' names. */
 export interface ScrubPosition {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { batchOfBytes, readNow } from "../testing/batches.js";
-import { closeCleanly, type OpenedLog, openLog, reopenAfterCrash, TEST_TOPIC_ID } from "../testing/opened.js";
+import { batchOfBytes, readNow } from "../testing/batches.ts";
+import { closeCleanly, type OpenedLog, openLog, reopenAfterCrash, TEST_TOPIC_ID } from "../testing/opened.ts";
 
 const POSITION = "/data/holdfast.scrub";
 /** A pass takes 100 s, and starts a minute after the node. */

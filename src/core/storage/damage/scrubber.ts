@@ -1,12 +1,12 @@
-import { attempt, type Task, TaskRunner } from "../../base/tasks.js";
-import { DiskError, type Timer, type TimerTask } from "../../ports/index.js";
-import { partitionDirectoryName } from "../files/file-names.js";
-import type { Log } from "../log.js";
-import type { LogContext } from "../log-context.js";
-import { LogRead } from "../log-read.js";
-import type { Segment } from "../segment.js";
-import { isFileLost } from "./lost-files.js";
-import { readScrubPosition, saveScrubPosition } from "./scrub-position.js";
+import { attempt, type Task, TaskRunner } from "../../base/tasks.ts";
+import { DiskError, type Timer, type TimerTask } from "../../ports/index.ts";
+import { partitionDirectoryName } from "../files/file-names.ts";
+import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
+import { LogRead } from "../log-read.ts";
+import type { Segment } from "../segment.ts";
+import { isFileLost } from "./lost-files.ts";
+import { readScrubPosition, saveScrubPosition } from "./scrub-position.ts";
 
 const READ_BYTES = 262144;
 /** Cost that is charged for a read of few or no bytes, so that many small logs are paced too. */

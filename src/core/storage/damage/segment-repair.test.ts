@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import { replayRepaired } from "../loading/log-replay.js";
-import { batchOf, markerOf, offsetsOf, readNow } from "../testing/batches.js";
-import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
-import { correctedBatch } from "./bit-correction.js";
-import { lostFilling } from "./lost-filling.js";
-import { type HoleSource, SegmentRepair } from "./segment-repair.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { replayRepaired } from "../loading/log-replay.ts";
+import { batchOf, markerOf, offsetsOf, readNow } from "../testing/batches.ts";
+import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.ts";
+import { correctedBatch } from "./bit-correction.ts";
+import { lostFilling } from "./lost-filling.ts";
+import { type HoleSource, SegmentRepair } from "./segment-repair.ts";
 
 const CONFIG = { segmentBytes: 1000 };
 

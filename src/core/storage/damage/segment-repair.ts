@@ -1,6 +1,6 @@
-import { assert } from "../../base/assert.js";
-import { attempt, type Task, TaskRunner, wait } from "../../base/tasks.js";
-import { DiskError } from "../../ports/index.js";
+import { assert } from "../../base/assert.ts";
+import { attempt, type Task, TaskRunner, wait } from "../../base/tasks.ts";
+import { DiskError } from "../../ports/index.ts";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -9,18 +9,18 @@ import {
   isTransactional,
   lastOffset,
   partitionLeaderEpoch,
-} from "../../protocol/records/batch.js";
-import { type CompactionState, joined, mayMix, UNCOMPACTED } from "../compaction/tombstone-rules.js";
-import { hastenRecoveryPoint } from "../directories/log-checkpointer.js";
-import type { LogHole } from "../holes.js";
-import { requireReplayFrom } from "../loading/log-replay.js";
-import type { Log } from "../log.js";
-import type { Segment } from "../segment.js";
-import type { SegmentFlaw } from "./log-holes.js";
-import { findMissingSegments, restoreLostDirectory } from "./lost-files.js";
-import { INDEX_REPAIR, recordRepair } from "./repair-stats.js";
-import { SegmentRewrite } from "./segment-rewrite.js";
-import { type IntactRun, SegmentSurvey } from "./segment-survey.js";
+} from "../../protocol/records/batch.ts";
+import { type CompactionState, joined, mayMix, UNCOMPACTED } from "../compaction/tombstone-rules.ts";
+import { hastenRecoveryPoint } from "../directories/log-checkpointer.ts";
+import type { LogHole } from "../holes.ts";
+import { requireReplayFrom } from "../loading/log-replay.ts";
+import type { Log } from "../log.ts";
+import type { Segment } from "../segment.ts";
+import type { SegmentFlaw } from "./log-holes.ts";
+import { findMissingSegments, restoreLostDirectory } from "./lost-files.ts";
+import { INDEX_REPAIR, recordRepair } from "./repair-stats.ts";
+import { SegmentRewrite } from "./segment-rewrite.ts";
+import { type IntactRun, SegmentSurvey } from "./segment-survey.ts";
 
 const INTACT: SegmentFlaw = { holes: [], isSurveyed: false, isCut: false, isUnlistedGap: false, isIrreparable: false };
 const COPY_BYTES = 1048576;

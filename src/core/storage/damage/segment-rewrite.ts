@@ -1,13 +1,13 @@
-import { assert } from "../../base/assert.js";
-import type { DiskCompletion, DiskError } from "../../ports/index.js";
-import { batchBytes } from "../../protocol/records/batch.js";
-import { SegmentSwap, type SwapOwner } from "../compaction/segment-swap.js";
-import { removeFile } from "../deletion/files.js";
-import { CLEANED_FILE_SUFFIX } from "../files/file-names.js";
-import { PooledFile } from "../files/file-pool.js";
-import type { Log, RunningCompaction } from "../log.js";
-import { SetAsideFolder } from "../retained/set-aside-folder.js";
-import type { Segment } from "../segment.js";
+import { assert } from "../../base/assert.ts";
+import type { DiskCompletion, DiskError } from "../../ports/index.ts";
+import { batchBytes } from "../../protocol/records/batch.ts";
+import { SegmentSwap, type SwapOwner } from "../compaction/segment-swap.ts";
+import { removeFile } from "../deletion/files.ts";
+import { CLEANED_FILE_SUFFIX } from "../files/file-names.ts";
+import { PooledFile } from "../files/file-pool.ts";
+import type { Log, RunningCompaction } from "../log.ts";
+import { SetAsideFolder } from "../retained/set-aside-folder.ts";
+import type { Segment } from "../segment.ts";
 
 /**
  * Writes a new version of a closed segment with new indexes, and swaps it in as a compaction would.

@@ -1,11 +1,11 @@
-import { baseOffset, computeCrc, crc } from "../../protocol/records/batch.js";
-import { BatchPlacement } from "../batch-placement.js";
-import { BAD_CRC, type Flaw } from "../flaw.js";
-import type { LogHole } from "../holes.js";
-import type { Log } from "../log.js";
-import { SegmentScan } from "../log-scan.js";
-import type { Segment } from "../segment.js";
-import { findNextBatch } from "./next-batch.js";
+import { baseOffset, computeCrc, crc } from "../../protocol/records/batch.ts";
+import { BatchPlacement } from "../batch-placement.ts";
+import { BAD_CRC, type Flaw } from "../flaw.ts";
+import type { LogHole } from "../holes.ts";
+import type { Log } from "../log.ts";
+import { SegmentScan } from "../log-scan.ts";
+import type { Segment } from "../segment.ts";
+import { findNextBatch } from "./next-batch.ts";
 
 /** Number of bytes to check in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 2097152;

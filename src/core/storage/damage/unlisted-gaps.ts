@@ -1,7 +1,7 @@
-import type { LogHole } from "../holes.js";
-import { scannedEndOffset } from "../loading/stored-segments.js";
-import type { Log } from "../log.js";
-import type { SegmentFlaw } from "./log-holes.js";
+import type { LogHole } from "../holes.ts";
+import { scannedEndOffset } from "../loading/stored-segments.ts";
+import type { Log } from "../log.ts";
+import type { SegmentFlaw } from "./log-holes.ts";
 
 // Compaction can leave a gap between two segments. So does a segment that is lost, or cut after a batch, and only the
 // inventory tells them apart. Without it, each such gap is a hole until the other replicas have been asked.

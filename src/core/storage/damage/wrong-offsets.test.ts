@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { baseOffset, batchBytes, lastOffset } from "../../protocol/records/batch.js";
-import { readNow } from "../testing/batches.js";
-import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
-import { SegmentRepair } from "./segment-repair.js";
+import { baseOffset, batchBytes, lastOffset } from "../../protocol/records/batch.ts";
+import { readNow } from "../testing/batches.ts";
+import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.ts";
+import { SegmentRepair } from "./segment-repair.ts";
 
 // No CRC covers a batch's base offset. These tests flip its bits near the log's start, where offsets may be missing.
 

@@ -1,6 +1,6 @@
-import { assert } from "../../base/assert.js";
-import type { Disk, DiskCompletion, Ports } from "../../ports/index.js";
-import { JOURNAL_FILES, JOURNAL_FOLDER } from "../journal/journal-format.js";
+import { assert } from "../../base/assert.ts";
+import type { Disk, DiskCompletion, Ports } from "../../ports/index.ts";
+import { JOURNAL_FILES, JOURNAL_FOLDER } from "../journal/journal-format.ts";
 
 /**
  * The kinds of files that the broker deletes, and the paths that each kind can have. A segment or

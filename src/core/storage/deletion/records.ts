@@ -1,6 +1,6 @@
-import { assert } from "../../base/assert.js";
-import type { Ports } from "../../ports/index.js";
-import { METADATA_TOPIC } from "../files/file-names.js";
+import { assert } from "../../base/assert.ts";
+import type { Ports } from "../../ports/index.ts";
+import { METADATA_TOPIC } from "../files/file-names.ts";
 
 /** What a reason is checked against. A `Log` has these fields, and so has its entry in the inventory. */
 export interface ShrinkingLog {

@@ -1,5 +1,5 @@
-import type { Log } from "../log.js";
-import { exceedsRetention, sizeAndAgeOf } from "./retention-limits.js";
+import type { Log } from "../log.ts";
+import { exceedsRetention, sizeAndAgeOf } from "./retention-limits.ts";
 
 export const UNKNOWN = -1;
 

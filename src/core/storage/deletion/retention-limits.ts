@@ -1,6 +1,6 @@
-import type { Clock } from "../../ports/index.js";
-import type { ValidationRules } from "../../protocol/records/validate.js";
-import type { LogConfig } from "../log-config.js";
+import type { Clock } from "../../ports/index.ts";
+import type { ValidationRules } from "../../protocol/records/validate.ts";
+import type { LogConfig } from "../log-config.ts";
 
 /** The limits by which a log's contents expire. Durations are in ms, and infinity means never. */
 export interface RetentionLimits {

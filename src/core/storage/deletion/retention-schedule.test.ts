@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { appendTexts, openLog } from "../testing/opened.js";
+import { appendTexts, openLog } from "../testing/opened.ts";
 
 test("many expired segments are removed over several turns, without waiting for the next check", () => {
   const { ports, log } = openLog({ retentionMs: 1000 });

@@ -1,8 +1,8 @@
-import type { Timer, TimerTask } from "../../ports/index.js";
-import type { Log } from "../log.js";
-import type { LogContext } from "../log-context.js";
-import { ProducerExpiry } from "../producers/producer-expiry.js";
-import { SEGMENTS_PER_TURN } from "../segment-lifecycle.js";
+import type { Timer, TimerTask } from "../../ports/index.ts";
+import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
+import { ProducerExpiry } from "../producers/producer-expiry.ts";
+import { SEGMENTS_PER_TURN } from "../segment-lifecycle.ts";
 
 /** Interval between retention checks while a disk is nearly full, in ms. */
 const URGENT_RETENTION_MS = 5000;

@@ -1,5 +1,5 @@
-import type { LogContext } from "../log-context.js";
-import type { LogDirectory } from "./log-directory.js";
+import type { LogContext } from "../log-context.ts";
+import type { LogDirectory } from "./log-directory.ts";
 
 /** Notes the broker's epoch in its directories, so that the next run can tell the controller that it has lost nothing. */
 export class BrokerEpochs {

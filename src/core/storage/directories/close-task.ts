@@ -1,10 +1,10 @@
-import { DiskError, type Ports, type TimerTask } from "../../ports/index.js";
-import { formatListedLog } from "../inventory/inventory.js";
-import { listLog } from "../inventory/log-listing.js";
-import type { CloseCompletion, LogManager } from "../log-manager.js";
-import type { LogCompletion } from "../pending-flushes.js";
-import { saveEpochs } from "./log-checkpointer.js";
-import type { LogDirectory } from "./log-directory.js";
+import { DiskError, type Ports, type TimerTask } from "../../ports/index.ts";
+import { formatListedLog } from "../inventory/inventory.ts";
+import { listLog } from "../inventory/log-listing.ts";
+import type { CloseCompletion, LogManager } from "../log-manager.ts";
+import type { LogCompletion } from "../pending-flushes.ts";
+import { saveEpochs } from "./log-checkpointer.ts";
+import type { LogDirectory } from "./log-directory.ts";
 
 const CLOSE_POLL_MS = 2;
 

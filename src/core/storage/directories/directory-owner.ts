@@ -1,12 +1,12 @@
-import { isUuid, randomUuid } from "../../base/uuid.js";
-import { type Disk, DiskError, type Ports } from "../../ports/index.js";
-import { asciiBytes } from "../files/checkpoint-file.js";
-import { isUsableDirectoryId } from "../files/file-names.js";
-import type { Inventory } from "../inventory/inventory.js";
-import { readInventory } from "../inventory/inventory-file.js";
-import { JOURNAL_FOLDER } from "../journal/journal-format.js";
-import { StorageError } from "../storage-error.js";
-import { findLegacySegments, legacyRecordsProblem, zooKeeperProblem } from "./legacy-data.js";
+import { isUuid, randomUuid } from "../../base/uuid.ts";
+import { type Disk, DiskError, type Ports } from "../../ports/index.ts";
+import { asciiBytes } from "../files/checkpoint-file.ts";
+import { isUsableDirectoryId } from "../files/file-names.ts";
+import type { Inventory } from "../inventory/inventory.ts";
+import { readInventory } from "../inventory/inventory-file.ts";
+import { JOURNAL_FOLDER } from "../journal/journal-format.ts";
+import { StorageError } from "../storage-error.ts";
+import { findLegacySegments, legacyRecordsProblem, zooKeeperProblem } from "./legacy-data.ts";
 import {
   encodeMetaProperties,
   formatVersionStamp,
@@ -16,8 +16,8 @@ import {
   readVersionStamp,
   STORAGE_FORMAT,
   VERSION_STAMP,
-} from "./meta-properties.js";
-import { rejectUnfinishedRestore } from "./unfinished-restore.js";
+} from "./meta-properties.ts";
+import { rejectUnfinishedRestore } from "./unfinished-restore.ts";
 
 /** The node that wants to use a directory. */
 export interface DirectoryUser {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { combinations } from "../testing/combinations.js";
-import { type DirectoryEvidence, type DirectoryVerdict, directoryVerdict } from "./directory-verdict.js";
+import { combinations } from "../testing/combinations.ts";
+import { type DirectoryEvidence, type DirectoryVerdict, directoryVerdict } from "./directory-verdict.ts";
 
 const BOTH = [false, true];
 const ALL = combinations<DirectoryEvidence>({

@@ -1,5 +1,5 @@
-import { DiskError, type DiskSpace, type Ports } from "../../ports/index.js";
-import type { StorageConfig } from "../log-config.js";
+import { DiskError, type DiskSpace, type Ports } from "../../ports/index.ts";
+import type { StorageConfig } from "../log-config.ts";
 
 /** The part of `LogContext` that a reserve uses. */
 export interface ReserveOwner {

@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from "../../ports/index.js";
+import { type Disk, DiskError } from "../../ports/index.ts";
 
 /**
  * Creates a data directory, unless it exists, and makes its name durable. Otherwise a power failure could take the

@@ -1,7 +1,7 @@
-import { type Disk, DiskError, type DiskLock, type Ports } from "../../ports/index.js";
-import { type FileKind, removeFile } from "../deletion/files.js";
-import { announceDeletion } from "../deletion/records.js";
-import { exceedsRetention, sizeAndAgeOf } from "../deletion/retention-limits.js";
+import { type Disk, DiskError, type DiskLock, type Ports } from "../../ports/index.ts";
+import { type FileKind, removeFile } from "../deletion/files.ts";
+import { announceDeletion } from "../deletion/records.ts";
+import { exceedsRetention, sizeAndAgeOf } from "../deletion/retention-limits.ts";
 import {
   CLEANED_FILE_SUFFIX,
   DELETED_FILE_SUFFIX,
@@ -10,16 +10,16 @@ import {
   offsetName,
   parsePartitionDirectoryName,
   partitionDirectoryName,
-} from "../files/file-names.js";
-import { statOf } from "../files/on-disk.js";
-import { UNMATCHED_SEAL } from "../indexes/index-file.js";
-import { INVENTORY_FILE, type ListedLog } from "../inventory/inventory.js";
-import { readInventory, updateInventory } from "../inventory/inventory-file.js";
-import type { LogConfig } from "../log-config.js";
-import { listCopies, readCopy } from "../retained/copy-folders.js";
-import { byWorth, type Erasure, eraseCopy } from "../retained/erasure.js";
-import { fateOf } from "../retained/fate.js";
-import { leavesTooLittle, shortfallOn } from "./disk-reserve.js";
+} from "../files/file-names.ts";
+import { statOf } from "../files/on-disk.ts";
+import { UNMATCHED_SEAL } from "../indexes/index-file.ts";
+import { INVENTORY_FILE, type ListedLog } from "../inventory/inventory.ts";
+import { readInventory, updateInventory } from "../inventory/inventory-file.ts";
+import type { LogConfig } from "../log-config.ts";
+import { listCopies, readCopy } from "../retained/copy-folders.ts";
+import { byWorth, type Erasure, eraseCopy } from "../retained/erasure.ts";
+import { fateOf } from "../retained/fate.ts";
+import { leavesTooLittle, shortfallOn } from "./disk-reserve.ts";
 
 const SEGMENT_FILE = /^\d{20}\.[a-z.]+$/;
 

@@ -1,7 +1,7 @@
 // Data of older releases of Apache Kafka that Holdfast cannot serve. A start refuses it before it changes anything.
-import { readInt32 } from "../../base/bytes.js";
-import type { Disk } from "../../ports/index.js";
-import { LOG_SUFFIX, parsePartitionDirectoryName } from "../files/file-names.js";
+import { readInt32 } from "../../base/bytes.ts";
+import type { Disk } from "../../ports/index.ts";
+import { LOG_SUFFIX, parsePartitionDirectoryName } from "../files/file-names.ts";
 
 const SIZE_AT = 8;
 const CRC_AT = 12;

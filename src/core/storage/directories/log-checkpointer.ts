@@ -1,11 +1,11 @@
-import { type Task, TaskRunner, wait } from "../../base/tasks.js";
-import type { DiskCompletion, DiskError, Ports, Timer, TurnTask } from "../../ports/index.js";
-import { encodeEpochs } from "../files/checkpoint-file.js";
-import { LEADER_EPOCH_CHECKPOINT } from "../files/file-names.js";
-import type { Log } from "../log.js";
-import type { LogContext } from "../log-context.js";
-import type { LogDirectory } from "./log-directory.js";
-import { RecoveryLines } from "./recovery-lines.js";
+import { type Task, TaskRunner, wait } from "../../base/tasks.ts";
+import type { DiskCompletion, DiskError, Ports, Timer, TurnTask } from "../../ports/index.ts";
+import { encodeEpochs } from "../files/checkpoint-file.ts";
+import { LEADER_EPOCH_CHECKPOINT } from "../files/file-names.ts";
+import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
+import type { LogDirectory } from "./log-directory.ts";
+import { RecoveryLines } from "./recovery-lines.ts";
 
 /** The part of `LogManager` that the checkpointer uses. */
 export interface CheckpointerOwner {

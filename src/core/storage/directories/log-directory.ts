@@ -1,25 +1,25 @@
-import { describeDiskError } from "../../base/system-error.js";
-import type { Uuid } from "../../base/uuid.js";
-import { type DiskCompletion, DiskError, type DiskLock, type Ports } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { asciiBytes, type OffsetCheckpoint, readOffsetCheckpoint } from "../files/checkpoint-file.js";
-import { CheckpointWriter } from "../files/checkpoint-writer.js";
-import { type IdentifiedContent, writeIdentified, writeIdentifiedNow } from "../files/identified-write.js";
+import { describeDiskError } from "../../base/system-error.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import { type DiskCompletion, DiskError, type DiskLock, type Ports } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { asciiBytes, type OffsetCheckpoint, readOffsetCheckpoint } from "../files/checkpoint-file.ts";
+import { CheckpointWriter } from "../files/checkpoint-writer.ts";
+import { type IdentifiedContent, writeIdentified, writeIdentifiedNow } from "../files/identified-write.ts";
 import {
   encodeInventory,
   formatListedLog,
   INVENTORY_FILE,
   type Inventory,
   type ListedLog,
-} from "../inventory/inventory.js";
-import { WrittenEnds } from "../inventory/written-ends.js";
-import { JOURNAL_FOLDER } from "../journal/journal-format.js";
-import type { LoadOptions } from "../loading/load-plan.js";
-import { StorageError } from "../storage-error.js";
-import { notFormattedError, readOwner, readOwnInventory } from "./directory-owner.js";
-import { type DirectoryVerdict, directoryVerdict } from "./directory-verdict.js";
-import { makeDurableDirectory } from "./durable-directory.js";
-import { formatVersionStamp, META_PROPERTIES, readText, VERSION_STAMP } from "./meta-properties.js";
+} from "../inventory/inventory.ts";
+import { WrittenEnds } from "../inventory/written-ends.ts";
+import { JOURNAL_FOLDER } from "../journal/journal-format.ts";
+import type { LoadOptions } from "../loading/load-plan.ts";
+import { StorageError } from "../storage-error.ts";
+import { notFormattedError, readOwner, readOwnInventory } from "./directory-owner.ts";
+import { type DirectoryVerdict, directoryVerdict } from "./directory-verdict.ts";
+import { makeDurableDirectory } from "./durable-directory.ts";
+import { formatVersionStamp, META_PROPERTIES, readText, VERSION_STAMP } from "./meta-properties.ts";
 import {
   BROKER_EPOCH,
   CLEAN_SHUTDOWN,
@@ -28,7 +28,7 @@ import {
   readPreviousRun,
   SYNC_MARKER_FILE,
   WRITTEN_POINTS,
-} from "./previous-run.js";
+} from "./previous-run.ts";
 
 export const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
 export const START_OFFSETS = "log-start-offset-checkpoint";

@@ -1,9 +1,9 @@
-import type { Uuid } from "../../base/uuid.js";
-import { decodeProperties } from "../../config/file-text.js";
-import { formatProperties, type Property, parseProperties } from "../../config/properties.js";
-import { type Disk, DiskError } from "../../ports/index.js";
-import { asciiBytes, asciiText } from "../files/checkpoint-file.js";
-import { OWN_FILES } from "../files/own-files.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { decodeProperties } from "../../config/file-text.ts";
+import { formatProperties, type Property, parseProperties } from "../../config/properties.ts";
+import { type Disk, DiskError } from "../../ports/index.ts";
+import { asciiBytes, asciiText } from "../files/checkpoint-file.ts";
+import { OWN_FILES } from "../files/own-files.ts";
 
 export const META_PROPERTIES = "meta.properties";
 export const VERSION_STAMP: string = OWN_FILES["version-stamp"].name;

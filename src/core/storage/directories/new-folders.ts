@@ -1,4 +1,4 @@
-import type { Ports, TimerTask } from "../../ports/index.js";
+import type { Ports, TimerTask } from "../../ports/index.ts";
 
 /** The part of `Log` that waits for its folder. */
 export interface NewLog {

@@ -1,7 +1,7 @@
-import { DiskError, type Ports } from "../../ports/index.js";
-import { StorageError } from "../storage-error.js";
-import type { DirectoryUser } from "./directory-owner.js";
-import { LogDirectory } from "./log-directory.js";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import { StorageError } from "../storage-error.ts";
+import type { DirectoryUser } from "./directory-owner.ts";
+import { LogDirectory } from "./log-directory.ts";
 
 /**
  * Opens a node's log directories. One that cannot be used stays offline, so that the node can serve

@@ -1,14 +1,14 @@
-import type { Disk } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { asciiBytes } from "../files/checkpoint-file.js";
-import { METADATA_TOPIC, partitionDirectoryName, VOTER_FILE } from "../files/file-names.js";
-import { OWN_FILES } from "../files/own-files.js";
-import type { Inventory } from "../inventory/inventory.js";
-import { isCopied, readInventory, replaceInventory } from "../inventory/inventory-file.js";
-import { WrittenEnds } from "../inventory/written-ends.js";
-import { JOURNAL_FOLDER } from "../journal/journal-format.js";
-import type { DirectoryEvidence } from "./directory-verdict.js";
-import { readText } from "./meta-properties.js";
+import type { Disk } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { asciiBytes } from "../files/checkpoint-file.ts";
+import { METADATA_TOPIC, partitionDirectoryName, VOTER_FILE } from "../files/file-names.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import type { Inventory } from "../inventory/inventory.ts";
+import { isCopied, readInventory, replaceInventory } from "../inventory/inventory-file.ts";
+import { WrittenEnds } from "../inventory/written-ends.ts";
+import { JOURNAL_FOLDER } from "../journal/journal-format.ts";
+import type { DirectoryEvidence } from "./directory-verdict.ts";
+import { readText } from "./meta-properties.ts";
 
 /** File that releases from before the inventory wrote while they ran. */
 export const WRITTEN_POINTS: string = OWN_FILES["written-points"].name;

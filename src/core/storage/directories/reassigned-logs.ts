@@ -1,7 +1,7 @@
-import { DiskError, type Ports } from "../../ports/index.js";
-import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.js";
-import { OWN_FILES } from "../files/own-files.js";
-import type { LogDirectory } from "./log-directory.js";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import type { LogDirectory } from "./log-directory.ts";
 
 /** Has a line `<topic id> <partition> <end offset> <broker>,…` for each log that has left for other brokers. */
 const MOVED_FILE: string = OWN_FILES.moved.name;

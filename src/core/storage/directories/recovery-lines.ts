@@ -1,7 +1,7 @@
-import { formatListedLog } from "../inventory/inventory.js";
-import { listLog } from "../inventory/log-listing.js";
-import type { Log } from "../log.js";
-import type { LogDirectory } from "./log-directory.js";
+import { formatListedLog } from "../inventory/inventory.ts";
+import { listLog } from "../inventory/log-listing.ts";
+import type { Log } from "../log.ts";
+import type { LogDirectory } from "./log-directory.ts";
 
 /** Collects what a running node says about its logs in the inventory and in Kafka's file of recovery points. */
 export class RecoveryLines {

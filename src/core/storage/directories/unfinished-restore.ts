@@ -1,7 +1,7 @@
-import type { Disk } from "../../ports/index.js";
-import { OWN_FILES } from "../files/own-files.js";
-import { StorageError } from "../storage-error.js";
-import { META_PROPERTIES } from "./meta-properties.js";
+import type { Disk } from "../../ports/index.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import { StorageError } from "../storage-error.ts";
+import { META_PROPERTIES } from "./meta-properties.ts";
 
 /** Folder in which a restore writes, so that no broker starts on a part of the data. */
 export const STAGING: string = OWN_FILES.restoring.name;

@@ -1,4 +1,4 @@
-import type { Ports, TimerTask, TurnTask } from "../../ports/index.js";
+import type { Ports, TimerTask, TurnTask } from "../../ports/index.ts";
 
 /** Number of logs that are written in one turn. Each may have to open its file first. */
 const WRITES_PER_TURN = 500;

@@ -1,5 +1,5 @@
-import { asciiBytes, asciiText } from "./checkpoint-file.js";
-import { checksum } from "./checksum.js";
+import { asciiBytes, asciiText } from "./checkpoint-file.ts";
+import { checksum } from "./checksum.ts";
 
 /** Length of the first line: eight hexadecimal digits and a line feed. */
 const HEAD_BYTES = 9;

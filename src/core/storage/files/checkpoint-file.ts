@@ -1,5 +1,5 @@
-import { type Disk, DiskError } from "../../ports/index.js";
-import type { EpochEntry } from "../leader-epochs.js";
+import { type Disk, DiskError } from "../../ports/index.ts";
+import type { EpochEntry } from "../leader-epochs.ts";
 
 /**
  * Offsets by `topic-partition`. The checkpoint file has a line `<topic> <partition> <offset>` for

@@ -1,5 +1,5 @@
-import type { Disk, DiskCompletion, DiskError } from "../../ports/index.js";
-import { asciiBytes, formatCheckpoint } from "./checkpoint-file.js";
+import type { Disk, DiskCompletion, DiskError } from "../../ports/index.ts";
+import { asciiBytes, formatCheckpoint } from "./checkpoint-file.ts";
 
 /** Replaces a file with one that holds `text`. */
 type Store = (text: string, completion: DiskCompletion) => void;

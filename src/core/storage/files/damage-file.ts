@@ -1,8 +1,8 @@
-import { removeFile } from "../deletion/files.js";
-import { readText } from "../directories/meta-properties.js";
-import type { LogFolder } from "../log-context.js";
-import { asciiBytes } from "./checkpoint-file.js";
-import { DAMAGE_FILE } from "./file-names.js";
+import { removeFile } from "../deletion/files.ts";
+import { readText } from "../directories/meta-properties.ts";
+import type { LogFolder } from "../log-context.ts";
+import { asciiBytes } from "./checkpoint-file.ts";
+import { DAMAGE_FILE } from "./file-names.ts";
 
 /** What a log's folder remembers about a damaged end, so that a restart does not forget it. */
 export interface RecordedDamage {

@@ -1,6 +1,6 @@
-import { isUuid, type Uuid, uuidToBytes } from "../../base/uuid.js";
-import type { Random } from "../../ports/index.js";
-import { OWN_FILES } from "./own-files.js";
+import { isUuid, type Uuid, uuidToBytes } from "../../base/uuid.ts";
+import type { Random } from "../../ports/index.ts";
+import { OWN_FILES } from "./own-files.ts";
 
 /** Kafka's names for the files and directories in a log directory. */
 export const LOG_SUFFIX = ".log";

@@ -1,4 +1,4 @@
-import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.js";
+import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.ts";
 
 /**
  * Maximum number of files that are synced at the same time. A file must stay open while it is

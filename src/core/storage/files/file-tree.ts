@@ -1,4 +1,4 @@
-import { type DirectoryEntry, DiskError, type DiskLock } from "../../ports/index.js";
+import { type DirectoryEntry, DiskError, type DiskLock } from "../../ports/index.ts";
 
 /** A file in a `FileTree`. The disk defines how its bytes are stored. */
 export interface FileNode {

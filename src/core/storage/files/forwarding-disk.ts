@@ -6,7 +6,7 @@ import type {
   DiskLock,
   DiskReadCompletion,
   DiskSpace,
-} from "../../ports/index.js";
+} from "../../ports/index.ts";
 
 export const DISK_OPERATIONS = ["read", "write", "sync"] as const;
 export type DiskOperation = (typeof DISK_OPERATIONS)[number];

@@ -1,6 +1,6 @@
-import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { TEMPORARY_SUFFIX } from "./file-names.js";
+import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { TEMPORARY_SUFFIX } from "./file-names.ts";
 
 export type FileOrigin = "original" | "adopted" | "copy";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FileBytes, MemoryTree } from "./memory-tree.js";
+import { FileBytes, MemoryTree } from "./memory-tree.ts";
 
 /** Size of a file that needs more than two blocks. */
 const BYTES = 150_000;

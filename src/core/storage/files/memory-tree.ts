@@ -1,4 +1,4 @@
-import { FileDirectory, type FileNode, FileTree } from "./file-tree.js";
+import { FileDirectory, type FileNode, FileTree } from "./file-tree.ts";
 
 const BLOCK_BYTES = 65536;
 const SMALL_BYTES = 1024;

@@ -1,5 +1,5 @@
-import { type Task, wait } from "../../base/tasks.js";
-import { type Disk, type DiskCompletion, DiskError, type Ports } from "../../ports/index.js";
+import { type Task, wait } from "../../base/tasks.ts";
+import { type Disk, type DiskCompletion, DiskError, type Ports } from "../../ports/index.ts";
 
 /** Runs disk operations in parallel, and waits for all of them. Throws the first DiskError. */
 export function* onDisk(...operations: ((completion: DiskCompletion) => void)[]): Task {

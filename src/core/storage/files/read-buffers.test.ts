@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ReadBuffers } from "./read-buffers.js";
+import { ReadBuffers } from "./read-buffers.ts";
 
 test("released memory is reused for reads of a similar size, and freed if it stays unused", () => {
   const buffers = new ReadBuffers();

@@ -1,5 +1,5 @@
-import type { Observer } from "../../ports/index.js";
-import type { Loan } from "./slabs.js";
+import type { Observer } from "../../ports/index.ts";
+import type { Loan } from "./slabs.ts";
 
 /** A reused buffer may be larger than requested by up to this factor. */
 const MAX_SIZE_FACTOR = 2;

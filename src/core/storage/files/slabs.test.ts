@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Slabs } from "./slabs.js";
+import { Slabs } from "./slabs.ts";
 
 const SLAB_BYTES = 4096;
 const HALF = new Uint8Array(SLAB_BYTES / 2);

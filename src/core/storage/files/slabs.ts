@@ -1,4 +1,4 @@
-import type { Observer } from "../../ports/index.js";
+import type { Observer } from "../../ports/index.ts";
 
 /** Reusable memory that must be released after each use. */
 export interface Loan {

@@ -1,7 +1,7 @@
-import { assert } from "../../base/assert.js";
-import type { Disk, DiskFile } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { EMPTY_CHECKSUM } from "../files/checksum.js";
+import { assert } from "../../base/assert.ts";
+import type { Disk, DiskFile } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { EMPTY_CHECKSUM } from "../files/checksum.ts";
 
 /** The number and the checksum of the entries in an index file. The checksum is −1 if unknown. */
 export interface IndexSeal {

@@ -1,5 +1,5 @@
-import { readInt32, readInt64 } from "../../base/bytes.js";
-import { checksum, EMPTY_CHECKSUM } from "../files/checksum.js";
+import { readInt32, readInt64 } from "../../base/bytes.ts";
+import { checksum, EMPTY_CHECKSUM } from "../files/checksum.ts";
 
 /** One of the two numbers of an entry. Neither decreases from one entry to the next. */
 export type Column = 0 | 1;

@@ -1,5 +1,5 @@
-import { type Task, wait } from "../../base/tasks.js";
-import { DiskError, type DiskFile, type Ports } from "../../ports/index.js";
+import { type Task, wait } from "../../base/tasks.ts";
+import { DiskError, type DiskFile, type Ports } from "../../ports/index.ts";
 
 /** Number of reads that one log directory runs at a time. Each has a buffer and a descriptor. */
 const CONCURRENT_READS = 4;

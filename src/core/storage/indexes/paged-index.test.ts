@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DiskError } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
-import { checksum } from "../files/checksum.js";
-import type { StorageConfig } from "../log-config.js";
-import { OffsetLookup } from "../log-read.js";
-import { batchOf, offsetsOf, readNow, TestRead } from "../testing/batches.js";
-import { closeCleanly, type OpenedLog, openLog } from "../testing/opened.js";
-import { TestPorts } from "../testing/ports.js";
-import { IndexPages } from "./index-pages.js";
-import { OffsetIndex } from "./offset-index.js";
+import { DiskError } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
+import { checksum } from "../files/checksum.ts";
+import type { StorageConfig } from "../log-config.ts";
+import { OffsetLookup } from "../log-read.ts";
+import { batchOf, offsetsOf, readNow, TestRead } from "../testing/batches.ts";
+import { closeCleanly, type OpenedLog, openLog } from "../testing/opened.ts";
+import { TestPorts } from "../testing/ports.ts";
+import { IndexPages } from "./index-pages.ts";
+import { OffsetIndex } from "./offset-index.ts";
 
 const CONFIG = { indexIntervalBytes: 1, retentionMs: -1 };
 /** Number of batches in a segment, whose indexes then have several pages. */

@@ -1,8 +1,8 @@
-import { type Task, TaskRunner, wait } from "../../base/tasks.js";
-import { DiskError } from "../../ports/index.js";
-import { IndexFile, NO_ENTRIES } from "./index-file.js";
-import { type Column, IndexOutline, lastAtMost, readColumn } from "./index-outline.js";
-import type { IndexPages } from "./index-pages.js";
+import { type Task, TaskRunner, wait } from "../../base/tasks.ts";
+import { DiskError } from "../../ports/index.ts";
+import { IndexFile, NO_ENTRIES } from "./index-file.ts";
+import { type Column, IndexOutline, lastAtMost, readColumn } from "./index-outline.ts";
+import type { IndexPages } from "./index-pages.ts";
 
 /** Number of pages that one read takes while a whole file is checked. */
 const PAGES_PER_READ = 32;

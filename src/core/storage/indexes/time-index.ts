@@ -1,7 +1,7 @@
-import { assert } from "../../base/assert.js";
-import { writeInt32, writeInt64 } from "../../base/bytes.js";
-import type { IndexPages } from "./index-pages.js";
-import { PagedIndex } from "./paged-index.js";
+import { assert } from "../../base/assert.ts";
+import { writeInt32, writeInt64 } from "../../base/bytes.ts";
+import type { IndexPages } from "./index-pages.ts";
+import { PagedIndex } from "./paged-index.ts";
 
 const TIMESTAMP = 0;
 const OFFSET = 1;

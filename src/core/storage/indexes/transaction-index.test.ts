@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openLog } from "../testing/opened.js";
-import { TransactionIndex } from "./transaction-index.js";
+import { openLog } from "../testing/opened.ts";
+import { TransactionIndex } from "./transaction-index.ts";
 
 test("partial trailing entries left by a power failure are removed", () => {
   const { log, ports } = openLog();

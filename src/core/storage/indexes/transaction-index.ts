@@ -1,9 +1,9 @@
-import { readInt16, readInt64, writeInt16, writeInt64 } from "../../base/bytes.js";
-import type { Disk } from "../../ports/index.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { checksum } from "../files/checksum.js";
-import type { AbortedTransaction } from "../log-read.js";
-import { IndexFile, NO_ENTRIES } from "./index-file.js";
+import { readInt16, readInt64, writeInt16, writeInt64 } from "../../base/bytes.ts";
+import type { Disk } from "../../ports/index.ts";
+import { readBytes } from "../directories/meta-properties.ts";
+import { checksum } from "../files/checksum.ts";
+import type { AbortedTransaction } from "../log-read.ts";
+import { IndexFile, NO_ENTRIES } from "./index-file.ts";
 
 /** An aborted transaction. `lastOffset` is the offset of its marker. */
 export interface IndexedTransaction extends AbortedTransaction {

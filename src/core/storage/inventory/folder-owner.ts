@@ -1,8 +1,8 @@
-import { ZERO_UUID } from "../../base/uuid.js";
-import { removeFile } from "../deletion/files.js";
-import { METADATA_TOPIC, QUORUM_STATE } from "../files/file-names.js";
-import { OWN_FILES } from "../files/own-files.js";
-import type { LogFolder } from "../log-context.js";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { removeFile } from "../deletion/files.ts";
+import { METADATA_TOPIC, QUORUM_STATE } from "../files/file-names.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import type { LogFolder } from "../log-context.ts";
 
 // A partition's folder contains an empty file whose name says which log it belongs to. Kafka's
 // `partition.metadata` names only the topic, and the inventory lags by seconds, so neither shows

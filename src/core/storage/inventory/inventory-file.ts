@@ -1,7 +1,7 @@
-import type { Disk } from "../../ports/index.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { originOf, writeIdentifiedNow } from "../files/identified-write.js";
-import { decodeInventory, encodeInventory, formatListedLog, INVENTORY_FILE, type Inventory } from "./inventory.js";
+import type { Disk } from "../../ports/index.ts";
+import { readBytes } from "../directories/meta-properties.ts";
+import { originOf, writeIdentifiedNow } from "../files/identified-write.ts";
+import { decodeInventory, encodeInventory, formatListedLog, INVENTORY_FILE, type Inventory } from "./inventory.ts";
 
 /** Reads the inventory of a log directory. Returns null if it is missing or damaged. Throws DiskError. */
 export function readInventory(disk: Disk, directory: string): Inventory | null {

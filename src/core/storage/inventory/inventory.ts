@@ -1,12 +1,12 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { StoredGaps } from "../compaction/log-gaps.js";
-import type { MetaProperties } from "../directories/meta-properties.js";
-import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.js";
-import { partitionDirectoryName } from "../files/file-names.js";
-import { OWN_FILES } from "../files/own-files.js";
-import type { IndexSeal } from "../indexes/index-file.js";
-import type { EpochEntry } from "../leader-epochs.js";
-import type { Landmark } from "../segment.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { StoredGaps } from "../compaction/log-gaps.ts";
+import type { MetaProperties } from "../directories/meta-properties.ts";
+import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.ts";
+import { partitionDirectoryName } from "../files/file-names.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import type { IndexSeal } from "../indexes/index-file.ts";
+import type { EpochEntry } from "../leader-epochs.ts";
+import type { Landmark } from "../segment.ts";
 
 /** The file in which a log directory lists what it contains, so that it can notice a loss. */
 export const INVENTORY_FILE: string = OWN_FILES.inventory.name;

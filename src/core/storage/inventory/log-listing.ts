@@ -1,9 +1,9 @@
-import { assert } from "../../base/assert.js";
-import { UNMATCHED_SEAL } from "../indexes/index-file.js";
-import type { Log } from "../log.js";
-import { storedGapsEnd } from "../log-truncation.js";
-import type { Segment } from "../segment.js";
-import { type ListedLog, type ListedSegment, type SegmentSeal, UNLISTED_GAP } from "./inventory.js";
+import { assert } from "../../base/assert.ts";
+import { UNMATCHED_SEAL } from "../indexes/index-file.ts";
+import type { Log } from "../log.ts";
+import { storedGapsEnd } from "../log-truncation.ts";
+import type { Segment } from "../segment.ts";
+import { type ListedLog, type ListedSegment, type SegmentSeal, UNLISTED_GAP } from "./inventory.ts";
 
 /** Describes a log for the inventory. `isClosed` means that all its files are complete and synced. */
 export function listLog(log: Log, isClosed: boolean): ListedLog {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../base/random.js";
-import { randomUuid } from "../../base/uuid.js";
-import { EMPTY_VOTER_RECORD, readVoterFile, trustVoter } from "../../raft/voters/voter-file.js";
-import { TestPorts } from "../testing/ports.js";
-import { decodeInventory, encodeInventory, formatListedLog, type Inventory, type ListedLog } from "./inventory.js";
-import { WRITTEN_ENDS_FILE, WrittenEnds } from "./written-ends.js";
+import { SeededRandom } from "../../base/random.ts";
+import { randomUuid } from "../../base/uuid.ts";
+import { EMPTY_VOTER_RECORD, readVoterFile, trustVoter } from "../../raft/voters/voter-file.ts";
+import { TestPorts } from "../testing/ports.ts";
+import { decodeInventory, encodeInventory, formatListedLog, type Inventory, type ListedLog } from "./inventory.ts";
+import { WRITTEN_ENDS_FILE, WrittenEnds } from "./written-ends.ts";
 
 function randomInventory(random: SeededRandom): Inventory {
   const offset = () => random.pick([0, random.below(1000), random.below(2 ** 52)]);

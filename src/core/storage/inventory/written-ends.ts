@@ -1,5 +1,5 @@
-import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.js";
-import type { Uuid } from "../../base/uuid.js";
+import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.ts";
+import type { Uuid } from "../../base/uuid.ts";
 import {
   type Disk,
   type DiskCompletion,
@@ -7,13 +7,13 @@ import {
   type DiskFile,
   type Loop,
   type TurnTask,
-} from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { asciiBytes } from "../files/checkpoint-file.js";
-import { checksum } from "../files/checksum.js";
-import { originOf } from "../files/identified-write.js";
-import { OWN_FILES } from "../files/own-files.js";
+} from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { readBytes } from "../directories/meta-properties.ts";
+import { asciiBytes } from "../files/checkpoint-file.ts";
+import { checksum } from "../files/checksum.ts";
+import { originOf } from "../files/identified-write.ts";
+import { OWN_FILES } from "../files/own-files.ts";
 
 export const WRITTEN_ENDS_FILE: string = OWN_FILES.ends.name;
 

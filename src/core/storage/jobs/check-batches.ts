@@ -1,7 +1,7 @@
-import type { WorkerJob, WorkerResult } from "../../ports/index.js";
-import { type CheckSettings, checkBatch } from "../../protocol/records/batch-checks.js";
-import type { CheckedBatch } from "../../protocol/records/validate.js";
-import type { JobKind } from "./job-kind.js";
+import type { WorkerJob, WorkerResult } from "../../ports/index.ts";
+import { type CheckSettings, checkBatch } from "../../protocol/records/batch-checks.ts";
+import type { CheckedBatch } from "../../protocol/records/validate.ts";
+import type { JobKind } from "./job-kind.ts";
 
 /** Client batches to validate, each with its own settings. */
 export interface CheckJob extends WorkerJob {

@@ -1,4 +1,4 @@
-import type { Compression, Digest, Worker, WorkerJob, WorkerResult } from "../../ports/index.js";
+import type { Compression, Digest, Worker, WorkerJob, WorkerResult } from "../../ports/index.ts";
 
 /** The ports that a job can use in any thread. */
 export interface JobPorts extends Pick<Worker, "allocate"> {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TestPorts } from "../testing/ports.js";
-import type { JobKind } from "./job-kind.js";
-import { JobQueue, type QueuedJob } from "./job-queue.js";
+import { TestPorts } from "../testing/ports.ts";
+import type { JobKind } from "./job-kind.ts";
+import { JobQueue, type QueuedJob } from "./job-queue.ts";
 
 const ANY: JobKind<never, never> = { name: "check batches", run: () => assert.fail("runs elsewhere") };
 

@@ -7,8 +7,8 @@ import type {
   WorkerJob,
   WorkerResult,
   WorkerRun,
-} from "../../ports/index.js";
-import type { JobKind } from "./job-kind.js";
+} from "../../ports/index.ts";
+import type { JobKind } from "./job-kind.ts";
 
 /**
  * A running job is terminated only if its load exceeds the main thread's limit by this factor. For

@@ -1,10 +1,10 @@
-import { assert } from "../../base/assert.js";
-import type { WorkerJob, WorkerResult } from "../../ports/index.js";
-import { collectKeys } from "../compaction/collect-keys.js";
-import { filterBatches } from "../compaction/filter-batches.js";
-import { checkBatches } from "./check-batches.js";
-import type { JobKind, JobPorts } from "./job-kind.js";
-import { searchBatch } from "./search-batch.js";
+import { assert } from "../../base/assert.ts";
+import type { WorkerJob, WorkerResult } from "../../ports/index.ts";
+import { collectKeys } from "../compaction/collect-keys.ts";
+import { filterBatches } from "../compaction/filter-batches.ts";
+import { checkBatches } from "./check-batches.ts";
+import type { JobKind, JobPorts } from "./job-kind.ts";
+import { searchBatch } from "./search-batch.ts";
 
 const KINDS: readonly JobKind<never, WorkerResult>[] = [checkBatches, searchBatch, collectKeys, filterBatches];
 

@@ -1,6 +1,6 @@
-import type { WorkerJob, WorkerResult } from "../../ports/index.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { JobKind } from "./job-kind.js";
+import type { WorkerJob, WorkerResult } from "../../ports/index.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { JobKind } from "./job-kind.ts";
 
 /**
  * A job that searches a batch for the first record that is at or above offset `from` and has a

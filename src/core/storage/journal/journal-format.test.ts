@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes } from "../../base/bytes.js";
-import { SeededRandom } from "../../base/random.js";
-import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.js";
-import { batchOf } from "../testing/batches.js";
-import { TEST_TOPIC_ID } from "../testing/opened.js";
-import { TestPorts } from "../testing/ports.js";
-import { encodeLogName, FrameBuilder, JOURNAL_FILES, JOURNAL_FOLDER } from "./journal-format.js";
-import { StoredJournal } from "./stored-journal.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { SeededRandom } from "../../base/random.ts";
+import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import { batchOf } from "../testing/batches.ts";
+import { TEST_TOPIC_ID } from "../testing/opened.ts";
+import { TestPorts } from "../testing/ports.ts";
+import { encodeLogName, FrameBuilder, JOURNAL_FILES, JOURNAL_FOLDER } from "./journal-format.ts";
+import { StoredJournal } from "./stored-journal.ts";
 
 const PARTITIONS = 3;
 

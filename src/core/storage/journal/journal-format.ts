@@ -1,7 +1,7 @@
-import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.js";
-import { type Uuid, uuidFromBytes, uuidToBytes } from "../../base/uuid.js";
-import type { Digest } from "../../ports/index.js";
-import { OWN_FILES } from "../files/own-files.js";
+import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.ts";
+import { type Uuid, uuidFromBytes, uuidToBytes } from "../../base/uuid.ts";
+import type { Digest } from "../../ports/index.ts";
+import { OWN_FILES } from "../files/own-files.ts";
 
 // A journal file is a sequence of frames, one per commit. Each starts at a block boundary, so that a torn
 // write cannot reach an earlier commit.

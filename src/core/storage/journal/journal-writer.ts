@@ -1,8 +1,8 @@
-import { ZERO_UUID } from "../../base/uuid.js";
-import { lastBatchAt, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
-import type { LocalLog } from "../local-log.js";
-import type { Journal, JournalEntry, JournaledLog } from "./journal.js";
-import { type BatchEnd, encodeLogName } from "./journal-format.js";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { lastBatchAt, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import type { LocalLog } from "../local-log.ts";
+import type { Journal, JournalEntry, JournaledLog } from "./journal.ts";
+import { type BatchEnd, encodeLogName } from "./journal-format.ts";
 
 /** The part of `Log` that its journal entries use. */
 export interface JournalUser extends LocalLog, JournaledLog {

@@ -1,14 +1,14 @@
-import { assert } from "../../base/assert.js";
-import { type Task, TaskRunner, wait } from "../../base/tasks.js";
-import { DiskError, type DiskFile, type Ports, type TurnTask } from "../../ports/index.js";
-import { removeJournal } from "../deletion/files.js";
-import { type DiskReserve, spaceOf } from "../directories/disk-reserve.js";
-import { identityOf } from "../files/identified-write.js";
-import { onDisk } from "../files/on-disk.js";
-import type { StorageConfig } from "../log-config.js";
-import { type BatchEnd, BLOCK_BYTES, FrameBuilder, JOURNAL_FILES, JOURNAL_FOLDER } from "./journal-format.js";
-import { MAX_OVERLAP } from "./overlap-limit.js";
-import { type CommitOwner, type CommitWait, RunningCommits } from "./running-commits.js";
+import { assert } from "../../base/assert.ts";
+import { type Task, TaskRunner, wait } from "../../base/tasks.ts";
+import { DiskError, type DiskFile, type Ports, type TurnTask } from "../../ports/index.ts";
+import { removeJournal } from "../deletion/files.ts";
+import { type DiskReserve, spaceOf } from "../directories/disk-reserve.ts";
+import { identityOf } from "../files/identified-write.ts";
+import { onDisk } from "../files/on-disk.ts";
+import type { StorageConfig } from "../log-config.ts";
+import { type BatchEnd, BLOCK_BYTES, FrameBuilder, JOURNAL_FILES, JOURNAL_FOLDER } from "./journal-format.ts";
+import { MAX_OVERLAP } from "./overlap-limit.ts";
+import { type CommitOwner, type CommitWait, RunningCommits } from "./running-commits.ts";
 
 /** The part of `LogContext` that a journal uses. */
 export interface JournalContext {

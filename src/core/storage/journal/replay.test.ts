@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DEFAULT_LOG_CONFIG } from "../log-config.js";
-import { appendTexts, openLog, openManager, reopenAfterCrash, TEST_TOPIC_ID } from "../testing/opened.js";
-import { TestPorts } from "../testing/ports.js";
+import { DEFAULT_LOG_CONFIG } from "../log-config.ts";
+import { appendTexts, openLog, openManager, reopenAfterCrash, TEST_TOPIC_ID } from "../testing/opened.ts";
+import { TestPorts } from "../testing/ports.ts";
 
 const DURABLE = { flushAfterWrite: true };
 

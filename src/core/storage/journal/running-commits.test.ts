@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Clock, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.js";
-import { MAX_OVERLAP, OverlapLimit } from "./overlap-limit.js";
-import { RunningCommits } from "./running-commits.js";
+import { type Clock, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.ts";
+import { MAX_OVERLAP, OverlapLimit } from "./overlap-limit.ts";
+import { RunningCommits } from "./running-commits.ts";
 
 /** Returns commits whose writes end at once, and whose syncs end when the test says so. */
 function prepare() {

@@ -1,5 +1,5 @@
-import type { Clock, DiskError, DiskFile } from "../../ports/index.js";
-import { MAX_OVERLAP, OverlapLimit } from "./overlap-limit.js";
+import type { Clock, DiskError, DiskFile } from "../../ports/index.ts";
+import { MAX_OVERLAP, OverlapLimit } from "./overlap-limit.ts";
 
 /** A write that waits for its commit. */
 export interface CommitWait {

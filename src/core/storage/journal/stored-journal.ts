@@ -1,6 +1,6 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { DiskFile, Ports } from "../../ports/index.js";
-import { batchBytes, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { DiskFile, Ports } from "../../ports/index.ts";
+import { batchBytes, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.ts";
 import {
   type BatchEnd,
   ENTRY_HEADER_BYTES,
@@ -12,7 +12,7 @@ import {
   JOURNAL_FOLDER,
   paddedLength,
   readEntryHeader,
-} from "./journal-format.js";
+} from "./journal-format.ts";
 
 /** Number of bytes to read in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 1048576;

@@ -1,13 +1,13 @@
-import type { Task } from "../../base/tasks.js";
-import type { Uuid } from "../../base/uuid.js";
-import type { Disk } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.js";
-import { offsetName } from "../files/file-names.js";
-import { onDisk, statOf } from "../files/on-disk.js";
-import { OWN_FILES } from "../files/own-files.js";
-import type { EpochEntry } from "../leader-epochs.js";
-import type { StoredCopy } from "../retained/retained-copy.js";
+import type { Task } from "../../base/tasks.ts";
+import type { Uuid } from "../../base/uuid.ts";
+import type { Disk } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { decodeCheckedText, encodeCheckedText } from "../files/checked-text.ts";
+import { offsetName } from "../files/file-names.ts";
+import { onDisk, statOf } from "../files/on-disk.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import type { EpochEntry } from "../leader-epochs.ts";
+import type { StoredCopy } from "../retained/retained-copy.ts";
 
 /** The file that makes a `-delete` folder a kept copy. Apache Kafka and earlier releases delete the folder anyway. */
 const DESCRIPTION_FILE: string = OWN_FILES.kept.name;

@@ -1,12 +1,12 @@
-import { assert } from "../../base/assert.js";
-import { TaskRunner } from "../../base/tasks.js";
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { DiskError, type Ports } from "../../ports/index.js";
-import type { DiskReserve } from "../directories/disk-reserve.js";
-import { setAsideName } from "../files/file-names.js";
-import { tryOnCopy } from "../files/on-disk.js";
-import type { Segment } from "../segment.js";
-import { type KeptCause, KeptCopy, type KeptKind, type KeptSegment, type KeptState } from "./kept-copy.js";
+import { assert } from "../../base/assert.ts";
+import { TaskRunner } from "../../base/tasks.ts";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import type { DiskReserve } from "../directories/disk-reserve.ts";
+import { setAsideName } from "../files/file-names.ts";
+import { tryOnCopy } from "../files/on-disk.ts";
+import type { Segment } from "../segment.ts";
+import { type KeptCause, KeptCopy, type KeptKind, type KeptSegment, type KeptState } from "./kept-copy.ts";
 import {
   coveredFrom,
   describeSegment,
@@ -16,7 +16,7 @@ import {
   type Leadership,
   lastStateOf,
   type Removal,
-} from "./kept-source.js";
+} from "./kept-source.ts";
 
 /** Removals within this part of the window expire together. */
 const STEPS_PER_WINDOW = 24;

@@ -1,12 +1,12 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { RetainedLog, SizeAndAge } from "../deletion/retention-limits.js";
-import type { LeaderEpochs } from "../leader-epochs.js";
-import type { LogOffsets } from "../log-offsets.js";
-import type { LogSegments } from "../log-segments.js";
-import type { CopyFacts } from "../retained/fate.js";
-import type { StoredCopy } from "../retained/retained-copy.js";
-import type { Segment } from "../segment.js";
-import type { KeptCause, KeptSegment, KeptState } from "./kept-copy.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { RetainedLog, SizeAndAge } from "../deletion/retention-limits.ts";
+import type { LeaderEpochs } from "../leader-epochs.ts";
+import type { LogOffsets } from "../log-offsets.ts";
+import type { LogSegments } from "../log-segments.ts";
+import type { CopyFacts } from "../retained/fate.ts";
+import type { StoredCopy } from "../retained/retained-copy.ts";
+import type { Segment } from "../segment.ts";
+import type { KeptCause, KeptSegment, KeptState } from "./kept-copy.ts";
 
 /** The part of `Log` from which records are kept. */
 export interface KeptSource extends RetainedLog {

@@ -8,12 +8,12 @@ import {
   lastOffset,
   MAGIC_AT,
   partitionLeaderEpoch,
-} from "../../protocol/records/batch.js";
-import { checksum } from "../files/checksum.js";
-import { BAD_CRC, type Flaw, type FlawKind, FOREIGN_FILE, wrongEpoch, wrongOffset } from "../flaw.js";
-import { MAX_RELATIVE_OFFSET, type Segment } from "../segment.js";
-import type { LoadPlan } from "./load-plan.js";
-import { readHeader } from "./stored-segments.js";
+} from "../../protocol/records/batch.ts";
+import { checksum } from "../files/checksum.ts";
+import { BAD_CRC, type Flaw, type FlawKind, FOREIGN_FILE, wrongEpoch, wrongOffset } from "../flaw.ts";
+import { MAX_RELATIVE_OFFSET, type Segment } from "../segment.ts";
+import type { LoadPlan } from "./load-plan.ts";
+import { readHeader } from "./stored-segments.ts";
 
 // These checks run while the indexes and epochs are being rebuilt, so unlike `BatchPlacement`, they
 // cannot rely on them.

@@ -1,11 +1,11 @@
-import { baseOffset, computeCrc, crc, lastOffset } from "../../protocol/records/batch.js";
-import { findNextBatch } from "../damage/next-batch.js";
-import type { JournalTail } from "../journal/stored-journal.js";
-import type { Log } from "../log.js";
-import { SegmentScan } from "../log-scan.js";
-import { type Cause, CUT_TAIL } from "../retained/copy-folders.js";
-import { type RecordSource, SetAsideFolder } from "../retained/set-aside-folder.js";
-import type { Segment } from "../segment.js";
+import { baseOffset, computeCrc, crc, lastOffset } from "../../protocol/records/batch.ts";
+import { findNextBatch } from "../damage/next-batch.ts";
+import type { JournalTail } from "../journal/stored-journal.ts";
+import type { Log } from "../log.ts";
+import { SegmentScan } from "../log-scan.ts";
+import { type Cause, CUT_TAIL } from "../retained/copy-folders.ts";
+import { type RecordSource, SetAsideFolder } from "../retained/set-aside-folder.ts";
+import type { Segment } from "../segment.ts";
 
 // A start cannot be certain that an intact batch was never acknowledged, so it sets aside those that it leaves out of
 // a log. The functions throw DiskError.

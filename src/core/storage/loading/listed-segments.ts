@@ -1,10 +1,10 @@
-import { computeCrc, crc } from "../../protocol/records/batch.js";
-import { setAsideMisfits } from "../damage/misfits.js";
-import { DAMAGED_FILE_SUFFIX } from "../files/file-names.js";
-import { type ListedLog, type ListedSegment, UNLISTED_GAP } from "../inventory/inventory.js";
-import type { Log } from "../log.js";
-import { SegmentScan } from "../log-scan.js";
-import type { Segment } from "../segment.js";
+import { computeCrc, crc } from "../../protocol/records/batch.ts";
+import { setAsideMisfits } from "../damage/misfits.ts";
+import { DAMAGED_FILE_SUFFIX } from "../files/file-names.ts";
+import { type ListedLog, type ListedSegment, UNLISTED_GAP } from "../inventory/inventory.ts";
+import type { Log } from "../log.ts";
+import { SegmentScan } from "../log-scan.ts";
+import type { Segment } from "../segment.ts";
 
 /**
  * Compares the segments of a log that is being loaded with those in the inventory. The comparison

@@ -1,25 +1,25 @@
-import { partitionLeaderEpoch } from "../../protocol/records/batch.js";
-import { MISFIT_SUFFIX, setAsideMisfits } from "../damage/misfits.js";
-import { INDEX_REPAIR, recordRepair } from "../damage/repair-stats.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { readEpochCheckpoint } from "../files/checkpoint-file.js";
-import { readDamageFile } from "../files/damage-file.js";
+import { partitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import { MISFIT_SUFFIX, setAsideMisfits } from "../damage/misfits.ts";
+import { INDEX_REPAIR, recordRepair } from "../damage/repair-stats.ts";
+import { readBytes } from "../directories/meta-properties.ts";
+import { readEpochCheckpoint } from "../files/checkpoint-file.ts";
+import { readDamageFile } from "../files/damage-file.ts";
 import {
   DAMAGE_FILE,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
   parseOffsetName,
   TRUNCATION_FILE,
-} from "../files/file-names.js";
-import { isOthersFolder, ownsFolder, takeOverFolder } from "../inventory/folder-owner.js";
-import type { ListedLog } from "../inventory/inventory.js";
-import type { WrittenEnd } from "../inventory/written-ends.js";
-import type { StoredJournal } from "../journal/stored-journal.js";
-import type { Log } from "../log.js";
-import type { Segment } from "../segment.js";
-import { ListedSegments } from "./listed-segments.js";
-import { attachSegment, readHeader, removeLeftovers, removeOrphans, scannedEndOffset } from "./stored-segments.js";
-import { firstIncomplete } from "./unsynced-records.js";
+} from "../files/file-names.ts";
+import { isOthersFolder, ownsFolder, takeOverFolder } from "../inventory/folder-owner.ts";
+import type { ListedLog } from "../inventory/inventory.ts";
+import type { WrittenEnd } from "../inventory/written-ends.ts";
+import type { StoredJournal } from "../journal/stored-journal.ts";
+import type { Log } from "../log.ts";
+import type { Segment } from "../segment.ts";
+import { ListedSegments } from "./listed-segments.ts";
+import { attachSegment, readHeader, removeLeftovers, removeOrphans, scannedEndOffset } from "./stored-segments.ts";
+import { firstIncomplete } from "./unsynced-records.ts";
 
 /** Why a directory that has had an inventory is without one. Apache Kafka and earlier releases leave it outdated. */
 export type InventoryLoss = "lost" | "outdated";

@@ -1,23 +1,23 @@
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { type DiskCompletion, DiskError, type TimerTask } from "../../ports/index.js";
-import { removeFolderLater } from "../deletion/files.js";
-import type { LogDirectory, LogRecord } from "../directories/log-directory.js";
-import { encodePartitionMetadata, readPartitionMetadata } from "../directories/meta-properties.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import { type DiskCompletion, DiskError, type TimerTask } from "../../ports/index.ts";
+import { removeFolderLater } from "../deletion/files.ts";
+import type { LogDirectory, LogRecord } from "../directories/log-directory.ts";
+import { encodePartitionMetadata, readPartitionMetadata } from "../directories/meta-properties.ts";
 import {
   isDeletedDirectoryName,
   isStrayDirectoryName,
   METADATA_TOPIC,
   PARTITION_METADATA,
   parsePartitionDirectoryName,
-} from "../files/file-names.js";
-import { JOURNAL_FOLDER } from "../journal/journal-format.js";
-import { StoredJournal } from "../journal/stored-journal.js";
-import type { LogConfig } from "../log-config.js";
-import type { LogContext, LogIdentity } from "../log-context.js";
-import type { LoadCompletion, LogManager } from "../log-manager.js";
-import type { ProducerState } from "../producers/producer-state.js";
-import { setAsideJournaled } from "./cut-records.js";
-import { LogLoader } from "./log-loader.js";
+} from "../files/file-names.ts";
+import { JOURNAL_FOLDER } from "../journal/journal-format.ts";
+import { StoredJournal } from "../journal/stored-journal.ts";
+import type { LogConfig } from "../log-config.ts";
+import type { LogContext, LogIdentity } from "../log-context.ts";
+import type { LoadCompletion, LogManager } from "../log-manager.ts";
+import type { ProducerState } from "../producers/producer-state.ts";
+import { setAsideJournaled } from "./cut-records.ts";
+import { LogLoader } from "./log-loader.ts";
 
 /** Interval at which a load checks whether the config that it waits for has arrived, in ms. */
 const CONFIG_CHECK_MS = 20;

@@ -5,29 +5,29 @@ import {
   lastOffset,
   partitionLeaderEpoch,
   producerId,
-} from "../../protocol/records/batch.js";
-import { findNextBatch } from "../damage/next-batch.js";
-import { recordRepair } from "../damage/repair-stats.js";
-import { addUnlistedGaps } from "../damage/unlisted-gaps.js";
-import { removeFile } from "../deletion/files.js";
-import { checksum } from "../files/checksum.js";
-import { removeDamageFile, writeDamageFile } from "../files/damage-file.js";
-import { DELETED_FILE_SUFFIX, TRUNCATION_FILE } from "../files/file-names.js";
-import { BAD_CRC, type Flaw } from "../flaw.js";
-import type { BatchEnd } from "../journal/journal-format.js";
-import type { JournalTail } from "../journal/stored-journal.js";
-import { Log } from "../log.js";
-import type { LogConfig } from "../log-config.js";
-import type { LogContext, LogIdentity } from "../log-context.js";
-import type { LogDamage } from "../log-listener.js";
-import { SegmentScan } from "../log-scan.js";
-import type { Segment } from "../segment.js";
-import { FLAW_RULES, flawOf, type LoadPosition, mayHaveGap } from "./batch-checks.js";
-import { setAsideCut, setAsideJournaled } from "./cut-records.js";
-import { type LoadOptions, LoadPlan } from "./load-plan.js";
-import { rebuildProducers, requireReplayAfterHoles } from "./log-replay.js";
-import { readHeader } from "./stored-segments.js";
-import { rewriteFrom } from "./unsynced-records.js";
+} from "../../protocol/records/batch.ts";
+import { findNextBatch } from "../damage/next-batch.ts";
+import { recordRepair } from "../damage/repair-stats.ts";
+import { addUnlistedGaps } from "../damage/unlisted-gaps.ts";
+import { removeFile } from "../deletion/files.ts";
+import { checksum } from "../files/checksum.ts";
+import { removeDamageFile, writeDamageFile } from "../files/damage-file.ts";
+import { DELETED_FILE_SUFFIX, TRUNCATION_FILE } from "../files/file-names.ts";
+import { BAD_CRC, type Flaw } from "../flaw.ts";
+import type { BatchEnd } from "../journal/journal-format.ts";
+import type { JournalTail } from "../journal/stored-journal.ts";
+import { Log } from "../log.ts";
+import type { LogConfig } from "../log-config.ts";
+import type { LogContext, LogIdentity } from "../log-context.ts";
+import type { LogDamage } from "../log-listener.ts";
+import { SegmentScan } from "../log-scan.ts";
+import type { Segment } from "../segment.ts";
+import { FLAW_RULES, flawOf, type LoadPosition, mayHaveGap } from "./batch-checks.ts";
+import { setAsideCut, setAsideJournaled } from "./cut-records.ts";
+import { type LoadOptions, LoadPlan } from "./load-plan.ts";
+import { rebuildProducers, requireReplayAfterHoles } from "./log-replay.ts";
+import { readHeader } from "./stored-segments.ts";
+import { rewriteFrom } from "./unsynced-records.ts";
 
 /** Number of bytes to scan in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 2097152;

@@ -1,10 +1,10 @@
-import { batchBytes, computeCrc, crc, lastOffset, producerId } from "../../protocol/records/batch.js";
-import { BatchPlacement } from "../batch-placement.js";
-import type { Log } from "../log.js";
-import type { LogDamage } from "../log-listener.js";
-import { SegmentScan } from "../log-scan.js";
-import { ProducerState } from "../producers/producer-state.js";
-import type { Segment } from "../segment.js";
+import { batchBytes, computeCrc, crc, lastOffset, producerId } from "../../protocol/records/batch.ts";
+import { BatchPlacement } from "../batch-placement.ts";
+import type { Log } from "../log.ts";
+import type { LogDamage } from "../log-listener.ts";
+import { SegmentScan } from "../log-scan.ts";
+import { ProducerState } from "../producers/producer-state.ts";
+import type { Segment } from "../segment.ts";
 
 /**
  * Rebuilds the producer state up to the end of the log, from the newest snapshot and the batches

@@ -1,6 +1,6 @@
-import { BATCH_HEADER_BYTES, crc, lastOffset } from "../../protocol/records/batch.js";
-import { finishSwaps } from "../compaction/unfinished-swaps.js";
-import { removeFile, removeFolder } from "../deletion/files.js";
+import { BATCH_HEADER_BYTES, crc, lastOffset } from "../../protocol/records/batch.ts";
+import { finishSwaps } from "../compaction/unfinished-swaps.ts";
+import { removeFile, removeFolder } from "../deletion/files.ts";
 import {
   CLEANED_FILE_SUFFIX,
   DELETED_FILE_SUFFIX,
@@ -10,10 +10,10 @@ import {
   TEMPORARY_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
-} from "../files/file-names.js";
-import type { Log } from "../log.js";
-import { SegmentScan } from "../log-scan.js";
-import type { Segment } from "../segment.js";
+} from "../files/file-names.ts";
+import type { Log } from "../log.ts";
+import { SegmentScan } from "../log-scan.ts";
+import type { Segment } from "../segment.ts";
 
 // Operations on the files that an earlier run has left in a log's folder. All throw DiskError.
 

@@ -1,8 +1,8 @@
-import { computeCrc, crc } from "../../protocol/records/batch.js";
-import { BatchPlacement } from "../batch-placement.js";
-import type { Log } from "../log.js";
-import { SegmentScan } from "../log-scan.js";
-import type { Segment } from "../segment.js";
+import { computeCrc, crc } from "../../protocol/records/batch.ts";
+import { BatchPlacement } from "../batch-placement.ts";
+import type { Log } from "../log.ts";
+import { SegmentScan } from "../log-scan.ts";
+import type { Segment } from "../segment.ts";
 
 // What a start does with the records above a log's recovery point. The functions yield every few milliseconds, and
 // throw DiskError.

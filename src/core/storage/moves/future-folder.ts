@@ -1,8 +1,8 @@
-import { DiskError, type Ports } from "../../ports/index.js";
-import { removeFolder } from "../deletion/files.js";
-import type { LogDirectory } from "../directories/log-directory.js";
-import { parsePartitionDirectoryName, partitionDirectoryName, setAsideName } from "../files/file-names.js";
-import type { LogContext } from "../log-context.js";
+import { DiskError, type Ports } from "../../ports/index.ts";
+import { removeFolder } from "../deletion/files.ts";
+import type { LogDirectory } from "../directories/log-directory.ts";
+import { parsePartitionDirectoryName, partitionDirectoryName, setAsideName } from "../files/file-names.ts";
+import type { LogContext } from "../log-context.ts";
 
 /** The folder `<topic>-<partition>.<32 hex>-future`, into which a log is being copied. */
 export interface FutureFolder {

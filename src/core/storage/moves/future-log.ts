@@ -1,24 +1,24 @@
-import { assert } from "../../base/assert.js";
-import { equalBytes } from "../../base/bytes.js";
-import type { Task } from "../../base/tasks.js";
-import { type DiskCompletion, DiskError } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { encodePartitionMetadata } from "../directories/meta-properties.js";
+import { assert } from "../../base/assert.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import type { Task } from "../../base/tasks.ts";
+import { type DiskCompletion, DiskError } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { encodePartitionMetadata } from "../directories/meta-properties.ts";
 import {
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
   offsetName,
   PARTITION_METADATA,
   parseOffsetName,
-} from "../files/file-names.js";
-import { PooledFile } from "../files/file-pool.js";
-import { onDisk } from "../files/on-disk.js";
-import { claimFolder } from "../inventory/folder-owner.js";
-import type { Log } from "../log.js";
-import type { LogFolder } from "../log-context.js";
-import type { Segment } from "../segment.js";
-import type { FutureFolder } from "./future-folder.js";
-import { SideFiles } from "./side-files.js";
+} from "../files/file-names.ts";
+import { PooledFile } from "../files/file-pool.ts";
+import { onDisk } from "../files/on-disk.ts";
+import { claimFolder } from "../inventory/folder-owner.ts";
+import type { Log } from "../log.ts";
+import type { LogFolder } from "../log-context.ts";
+import type { Segment } from "../segment.ts";
+import type { FutureFolder } from "./future-folder.ts";
+import { SideFiles } from "./side-files.ts";
 
 /** Waits until bytes may be copied or, if `isCompared`, compared. Returns how many: 1 to `wanted`. */
 export type Pace = (wanted: number, isCompared: boolean) => Task<number>;

@@ -1,14 +1,14 @@
-import { assert } from "../../base/assert.js";
-import { sleep, type Task, TaskRunner } from "../../base/tasks.js";
-import { DiskError } from "../../ports/index.js";
-import { removeFolderLater } from "../deletion/files.js";
-import { announceDeletion } from "../deletion/records.js";
-import type { LogDirectory } from "../directories/log-directory.js";
-import { partitionDirectoryName, setAsideName } from "../files/file-names.js";
-import { onDisk } from "../files/on-disk.js";
-import type { Log } from "../log.js";
-import type { LogManager } from "../log-manager.js";
-import type { FutureLog, Pace } from "./future-log.js";
+import { assert } from "../../base/assert.ts";
+import { sleep, type Task, TaskRunner } from "../../base/tasks.ts";
+import { DiskError } from "../../ports/index.ts";
+import { removeFolderLater } from "../deletion/files.ts";
+import { announceDeletion } from "../deletion/records.ts";
+import type { LogDirectory } from "../directories/log-directory.ts";
+import { partitionDirectoryName, setAsideName } from "../files/file-names.ts";
+import { onDisk } from "../files/on-disk.ts";
+import type { Log } from "../log.ts";
+import type { LogManager } from "../log-manager.ts";
+import type { FutureLog, Pace } from "./future-log.ts";
 
 const POLL_MS = 2;
 /** Errors with which Windows refuses to rename a folder while one of its files is being read. */

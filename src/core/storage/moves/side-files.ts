@@ -1,15 +1,15 @@
-import { removeFile } from "../deletion/files.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { encodeEpochs } from "../files/checkpoint-file.js";
+import { removeFile } from "../deletion/files.ts";
+import { readBytes } from "../directories/meta-properties.ts";
+import { encodeEpochs } from "../files/checkpoint-file.ts";
 import {
   LEADER_EPOCH_CHECKPOINT,
   offsetName,
   parseOffsetName,
   SNAPSHOT_SUFFIX,
   WINDOWS_SUFFIX,
-} from "../files/file-names.js";
-import type { Log } from "../log.js";
-import type { Segment } from "../segment.js";
+} from "../files/file-names.ts";
+import type { Log } from "../log.ts";
+import type { Segment } from "../segment.ts";
 
 /**
  * The indexes, producer snapshots and leader epochs of a future log. The methods that copy return

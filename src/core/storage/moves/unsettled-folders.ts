@@ -1,19 +1,19 @@
-import type { Uuid } from "../../base/uuid.js";
-import { DiskError } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import type { LogDirectory } from "../directories/log-directory.js";
-import { readPartitionMetadata } from "../directories/meta-properties.js";
+import type { Uuid } from "../../base/uuid.ts";
+import { DiskError } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import type { LogDirectory } from "../directories/log-directory.ts";
+import { readPartitionMetadata } from "../directories/meta-properties.ts";
 import {
   DAMAGE_FILE,
   LOG_SUFFIX,
   PARTITION_METADATA,
   parsePartitionDirectoryName,
   partitionDirectoryName,
-} from "../files/file-names.js";
-import type { FoundFolder, LoadTask } from "../loading/load-task.js";
-import type { LogManager } from "../log-manager.js";
-import { type FutureEvidence, type FutureFate, fateOf } from "./future-cases.js";
-import { deleteFutureFolder, type FutureFolder, parseFutureFolder, setAsideFutureFolder } from "./future-folder.js";
+} from "../files/file-names.ts";
+import type { FoundFolder, LoadTask } from "../loading/load-task.ts";
+import type { LogManager } from "../log-manager.ts";
+import { type FutureEvidence, type FutureFate, fateOf } from "./future-cases.ts";
+import { deleteFutureFolder, type FutureFolder, parseFutureFolder, setAsideFutureFolder } from "./future-folder.ts";
 
 /** What the metadata says about this broker's replica of a partition. */
 export interface ReplicaPlace {

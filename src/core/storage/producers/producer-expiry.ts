@@ -1,6 +1,6 @@
-import type { Timer, TimerTask } from "../../ports/index.js";
-import type { Log } from "../log.js";
-import type { LogContext } from "../log-context.js";
+import type { Timer, TimerTask } from "../../ports/index.ts";
+import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
 
 /** Removes idle producers from all logs, every `producer.id.expiration.check.interval.ms`. */
 export class ProducerExpiry implements TimerTask {

@@ -1,6 +1,6 @@
-import { readInt16, readInt32, readInt64, readUint32, writeInt16, writeInt32, writeInt64 } from "../../base/bytes.js";
-import type { Digest } from "../../ports/index.js";
-import { ProducerEntry, type ProducerState } from "./producer-state.js";
+import { readInt16, readInt32, readInt64, readUint32, writeInt16, writeInt32, writeInt64 } from "../../base/bytes.ts";
+import type { Digest } from "../../ports/index.ts";
+import { ProducerEntry, type ProducerState } from "./producer-state.ts";
 
 const ENTRY_BYTES = 46;
 const HEADER_BYTES = 10;

@@ -1,17 +1,17 @@
-import type { Ports } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { readBytes } from "../directories/meta-properties.js";
-import { asciiBytes } from "../files/checkpoint-file.js";
-import { checksum } from "../files/checksum.js";
-import { offsetName, parseOffsetName, SNAPSHOT_SUFFIX, WINDOWS_SUFFIX } from "../files/file-names.js";
-import type { LogContext, LogIdentity } from "../log-context.js";
+import type { Ports } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { readBytes } from "../directories/meta-properties.ts";
+import { asciiBytes } from "../files/checkpoint-file.ts";
+import { checksum } from "../files/checksum.ts";
+import { offsetName, parseOffsetName, SNAPSHOT_SUFFIX, WINDOWS_SUFFIX } from "../files/file-names.ts";
+import type { LogContext, LogIdentity } from "../log-context.ts";
 import {
   applyProducerWindows,
   decodeProducerSnapshot,
   encodeProducerSnapshot,
   encodeProducerWindows,
-} from "./producer-snapshot.js";
-import type { ProducerState } from "./producer-state.js";
+} from "./producer-snapshot.ts";
+import type { ProducerState } from "./producer-state.ts";
 
 interface SnapshotsOwner extends LogIdentity {
   readonly logStartOffset: number;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ErrorCode } from "../../protocol/errors.js";
-import type { AppendResult } from "../append-result.js";
-import type { Log } from "../log.js";
-import { batchOf, markerOf } from "../testing/batches.js";
-import { appendTexts, closeCleanly, openLog, reopenAfterCrash } from "../testing/opened.js";
+import { ErrorCode } from "../../protocol/errors.ts";
+import type { AppendResult } from "../append-result.ts";
+import type { Log } from "../log.ts";
+import { batchOf, markerOf } from "../testing/batches.ts";
+import { appendTexts, closeCleanly, openLog, reopenAfterCrash } from "../testing/opened.ts";
 
 function produce(log: Log, sequence: number, epoch = 0, count = 1, isTransactional = false, id = 9): AppendResult {
   const texts = Array.from({ length: count }, (_, i) => `s${sequence + i}`);

@@ -1,6 +1,6 @@
-import { assert } from "../../base/assert.js";
-import type { Clock } from "../../ports/index.js";
-import { ErrorCode } from "../../protocol/errors.js";
+import { assert } from "../../base/assert.ts";
+import type { Clock } from "../../ports/index.ts";
+import { ErrorCode } from "../../protocol/errors.ts";
 import {
   baseOffset,
   baseSequence,
@@ -13,10 +13,10 @@ import {
   maxTimestamp,
   producerEpoch,
   producerId,
-} from "../../protocol/records/batch.js";
-import { ControlType, controlTypeAt, markerCoordinatorEpoch } from "../../protocol/records/control.js";
-import type { RecordCursor } from "../../protocol/records/cursor.js";
-import { type BatchGuard, VerificationGuard } from "./verification-guard.js";
+} from "../../protocol/records/batch.ts";
+import { ControlType, controlTypeAt, markerCoordinatorEpoch } from "../../protocol/records/control.ts";
+import type { RecordCursor } from "../../protocol/records/cursor.ts";
+import { type BatchGuard, VerificationGuard } from "./verification-guard.ts";
 
 /** Number of batches that are remembered for each producer, to distinguish a retry from a gap. */
 const WINDOW = 5;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorName } from "../../protocol/errors.js";
-import type { Log } from "../log.js";
-import { batchOf, markerOf } from "../testing/batches.js";
-import { openLog } from "../testing/opened.js";
-import type { VerificationGuard } from "./verification-guard.js";
+import { errorName } from "../../protocol/errors.ts";
+import type { Log } from "../log.ts";
+import { batchOf, markerOf } from "../testing/batches.ts";
+import { openLog } from "../testing/opened.ts";
+import type { VerificationGuard } from "./verification-guard.ts";
 
 const TIME_MS = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;

@@ -1,19 +1,19 @@
-import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { type Disk, DiskError } from "../../ports/index.js";
-import { readPartitionMetadata, readText } from "../directories/meta-properties.js";
-import { asciiBytes } from "../files/checkpoint-file.js";
-import { checksum } from "../files/checksum.js";
+import { type Uuid, ZERO_UUID } from "../../base/uuid.ts";
+import { type Disk, DiskError } from "../../ports/index.ts";
+import { readPartitionMetadata, readText } from "../directories/meta-properties.ts";
+import { asciiBytes } from "../files/checkpoint-file.ts";
+import { checksum } from "../files/checksum.ts";
 import {
   isDeletedDirectoryName,
   isStrayDirectoryName,
   METADATA_TOPIC,
   PARTITION_METADATA,
   parsePartitionDirectoryName,
-} from "../files/file-names.js";
-import { statOf } from "../files/on-disk.js";
-import { OWN_FILES } from "../files/own-files.js";
-import { KeptCopy } from "../kept/kept-copy.js";
-import type { StoredCopy } from "./retained-copy.js";
+} from "../files/file-names.ts";
+import { statOf } from "../files/on-disk.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import { KeptCopy } from "../kept/kept-copy.ts";
+import type { StoredCopy } from "./retained-copy.ts";
 
 // Reads both formats of a copy's folder, and describes `-stray` folders. Functions that take a disk throw DiskError.
 

@@ -1,11 +1,11 @@
-import type { Ports } from "../../ports/index.js";
-import { removeFile } from "../deletion/files.js";
-import { announceDeletion, type DeletionReason } from "../deletion/records.js";
-import { tryOnCopy } from "../files/on-disk.js";
-import { OWN_FILES } from "../files/own-files.js";
-import { KeptCopy } from "../kept/kept-copy.js";
-import type { Fate } from "./fate.js";
-import { COPY_KINDS, type StoredCopy } from "./retained-copy.js";
+import type { Ports } from "../../ports/index.ts";
+import { removeFile } from "../deletion/files.ts";
+import { announceDeletion, type DeletionReason } from "../deletion/records.ts";
+import { tryOnCopy } from "../files/on-disk.ts";
+import { OWN_FILES } from "../files/own-files.ts";
+import { KeptCopy } from "../kept/kept-copy.ts";
+import type { Fate } from "./fate.ts";
+import { COPY_KINDS, type StoredCopy } from "./retained-copy.ts";
 
 /** What was erased of a copy. */
 export interface Erasure {

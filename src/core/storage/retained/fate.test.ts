@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { combinations } from "../testing/combinations.js";
-import { type CopyFacts, type Fate, fateOf } from "./fate.js";
-import { COPY_KINDS, type CopyKind } from "./retained-copy.js";
+import { combinations } from "../testing/combinations.ts";
+import { type CopyFacts, type Fate, fateOf } from "./fate.ts";
+import { COPY_KINDS, type CopyKind } from "./retained-copy.ts";
 
 const BOTH = [false, true];
 const ALL = combinations<CopyFacts>({

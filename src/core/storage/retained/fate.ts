@@ -1,4 +1,4 @@
-import { COPY_KINDS, type CopyKind } from "./retained-copy.js";
+import { COPY_KINDS, type CopyKind } from "./retained-copy.ts";
 
 /** What the committed metadata says about a copy's topic. */
 export type TopicStanding =

@@ -1,17 +1,17 @@
-import type { Uuid } from "../../base/uuid.js";
-import type { Ports } from "../../ports/index.js";
-import { removeFolder } from "../deletion/files.js";
-import type { RetentionSource } from "../deletion/retention-limits.js";
-import type { Shortfall } from "../directories/disk-reserve.js";
-import { isStrayDirectoryName } from "../files/file-names.js";
-import { tryOnCopy } from "../files/on-disk.js";
-import { KeptCopy } from "../kept/kept-copy.js";
-import type { KeptData } from "../kept/kept-data.js";
-import type { StorageConfig } from "../log-config.js";
-import { type Cause, copyFolders, labelFolder, readCopy } from "./copy-folders.js";
-import { byWorth, type Erasure, eraseCopy, isRoutine } from "./erasure.js";
-import { type CopyFacts, type Fate, fateOf } from "./fate.js";
-import { COPY_KINDS, type RetainedCopy, type StoredCopy, summaryOf } from "./retained-copy.js";
+import type { Uuid } from "../../base/uuid.ts";
+import type { Ports } from "../../ports/index.ts";
+import { removeFolder } from "../deletion/files.ts";
+import type { RetentionSource } from "../deletion/retention-limits.ts";
+import type { Shortfall } from "../directories/disk-reserve.ts";
+import { isStrayDirectoryName } from "../files/file-names.ts";
+import { tryOnCopy } from "../files/on-disk.ts";
+import { KeptCopy } from "../kept/kept-copy.ts";
+import type { KeptData } from "../kept/kept-data.ts";
+import type { StorageConfig } from "../log-config.ts";
+import { type Cause, copyFolders, labelFolder, readCopy } from "./copy-folders.ts";
+import { byWorth, type Erasure, eraseCopy, isRoutine } from "./erasure.ts";
+import { type CopyFacts, type Fate, fateOf } from "./fate.ts";
+import { COPY_KINDS, type RetainedCopy, type StoredCopy, summaryOf } from "./retained-copy.ts";
 
 /** Size that a cut tail counts for at least, so that the limit on bytes also bounds the number of folders. */
 const MIN_TAIL_BYTES = 4194304;

@@ -1,4 +1,4 @@
-import type { Uuid } from "../../base/uuid.js";
+import type { Uuid } from "../../base/uuid.ts";
 
 /** The kinds of copy. One that may be the last copy of live, committed records never gives way to a filling disk. */
 export const COPY_KINDS = {

@@ -1,12 +1,12 @@
-import { assert } from "../../base/assert.js";
-import { type Task, wait } from "../../base/tasks.js";
-import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.js";
-import { removeFolder } from "../deletion/files.js";
-import { LOG_SUFFIX, offsetName, setAsideName } from "../files/file-names.js";
-import { onDisk } from "../files/on-disk.js";
-import type { LogFolder } from "../log-context.js";
-import type { Segment } from "../segment.js";
-import { type Cause, DESCRIPTION_FILE } from "./copy-folders.js";
+import { assert } from "../../base/assert.ts";
+import { type Task, wait } from "../../base/tasks.ts";
+import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.ts";
+import { removeFolder } from "../deletion/files.ts";
+import { LOG_SUFFIX, offsetName, setAsideName } from "../files/file-names.ts";
+import { onDisk } from "../files/on-disk.ts";
+import type { LogFolder } from "../log-context.ts";
+import type { Segment } from "../segment.ts";
+import { type Cause, DESCRIPTION_FILE } from "./copy-folders.ts";
 
 const COPY_BYTES = 1048576;
 

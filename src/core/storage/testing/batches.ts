@@ -1,10 +1,10 @@
-import { crc32c, crc32cUpdate } from "../../base/crc32c.js";
-import { baseOffset, batchBytes, lastOffset } from "../../protocol/records/batch.js";
-import { type BatchOptions, buildBatch } from "../../protocol/records/builder.js";
-import { buildEndTransactionMarker } from "../../protocol/records/control.js";
-import type { Log } from "../log.js";
-import { LogRead } from "../log-read.js";
-import { NoCompression, type TestPorts } from "./ports.js";
+import { crc32c, crc32cUpdate } from "../../base/crc32c.ts";
+import { baseOffset, batchBytes, lastOffset } from "../../protocol/records/batch.ts";
+import { type BatchOptions, buildBatch } from "../../protocol/records/builder.ts";
+import { buildEndTransactionMarker } from "../../protocol/records/control.ts";
+import type { Log } from "../log.ts";
+import { LogRead } from "../log-read.ts";
+import { NoCompression, type TestPorts } from "./ports.ts";
 
 const PORTS = { digest: { crc32c, crc32cUpdate }, compression: new NoCompression() };
 

@@ -1,9 +1,9 @@
-import { DiskError } from "../../ports/index.js";
-import type { Log } from "../log.js";
-import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG, type LogConfig, type StorageConfig } from "../log-config.js";
-import { LogManager } from "../log-manager.js";
-import { batchOf } from "./batches.js";
-import { TestPorts } from "./ports.js";
+import { DiskError } from "../../ports/index.ts";
+import type { Log } from "../log.ts";
+import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG, type LogConfig, type StorageConfig } from "../log-config.ts";
+import { LogManager } from "../log-manager.ts";
+import { batchOf } from "./batches.ts";
+import { TestPorts } from "./ports.ts";
 
 export const TEST_TOPIC_ID = "JZH3TQyVTOCWWpLhbxpxjQ";
 

@@ -1,6 +1,6 @@
-import { crc32c, crc32cUpdate } from "../../base/crc32c.js";
-import { SeededRandom } from "../../base/random.js";
-import { REGEXP_PATTERNS } from "../../base/regexp-patterns.js";
+import { crc32c, crc32cUpdate } from "../../base/crc32c.ts";
+import { SeededRandom } from "../../base/random.ts";
+import { REGEXP_PATTERNS } from "../../base/regexp-patterns.ts";
 import {
   type Clock,
   type CodecId,
@@ -25,10 +25,10 @@ import {
   type WorkerCompletion,
   type WorkerJob,
   type WorkerRun,
-} from "../../ports/index.js";
-import { PlainSecrets } from "../../security/plain-secrets.js";
-import { runJob } from "../jobs/run-job.js";
-import { TestDisk } from "./test-disk.js";
+} from "../../ports/index.ts";
+import { PlainSecrets } from "../../security/plain-secrets.ts";
+import { runJob } from "../jobs/run-job.ts";
+import { TestDisk } from "./test-disk.ts";
 
 /**
  * Ports for unit tests, with an in-memory disk. Time and turns advance only under the test's

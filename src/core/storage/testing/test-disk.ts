@@ -7,8 +7,8 @@ import {
   type DiskLock,
   type DiskReadCompletion,
   type DiskSpace,
-} from "../../ports/index.js";
-import { FileBytes, MemoryTree } from "../files/memory-tree.js";
+} from "../../ports/index.ts";
+import { FileBytes, MemoryTree } from "../files/memory-tree.ts";
 
 /**
  * An in-memory disk for tests. Asynchronous operations take effect when `runOne` or `runAll` is

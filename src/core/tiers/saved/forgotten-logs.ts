@@ -1,14 +1,14 @@
-import { attempt, type Task } from "../../base/tasks.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { ForgottenLog } from "../../replication/tiers/tier-manager.js";
-import { mayHaveForgottenTiering, REBUILD_EPOCHS } from "../deleted-topics.js";
-import type { MetadataTopic } from "../metadata-topic.js";
-import { decodeSegmentEvent } from "../segment-events.js";
-import { TierError } from "../store-tasks.js";
-import type { TierContext } from "../tier-context.js";
-import { logFolder, parseLogFolder, parseVersion } from "./format.js";
-import type { StateWriter } from "./state-writer.js";
-import { finishedIn } from "./tiered-state.js";
+import { attempt, type Task } from "../../base/tasks.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { ForgottenLog } from "../../replication/tiers/tier-manager.ts";
+import { mayHaveForgottenTiering, REBUILD_EPOCHS } from "../deleted-topics.ts";
+import type { MetadataTopic } from "../metadata-topic.ts";
+import { decodeSegmentEvent } from "../segment-events.ts";
+import { TierError } from "../store-tasks.ts";
+import type { TierContext } from "../tier-context.ts";
+import { logFolder, parseLogFolder, parseVersion } from "./format.ts";
+import type { StateWriter } from "./state-writer.ts";
+import { finishedIn } from "./tiered-state.ts";
 
 /**
  * Returns the saved logs whose topics the metadata lacks, although they were not deleted, or does not

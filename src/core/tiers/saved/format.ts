@@ -1,10 +1,10 @@
-import { concatBytes, readUint32, writeInt32 } from "../../base/bytes.js";
-import type { Compression, Digest } from "../../ports/index.js";
-import { decode, encode } from "../../protocol/codec.js";
-import { ProtocolError } from "../../protocol/protocol-error.js";
-import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
-import { array, bytes, type Input, int32, int64, message, string, uuid, type Value } from "../../protocol/schema.js";
-import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.js";
+import { concatBytes, readUint32, writeInt32 } from "../../base/bytes.ts";
+import type { Compression, Digest } from "../../ports/index.ts";
+import { decode, encode } from "../../protocol/codec.ts";
+import { ProtocolError } from "../../protocol/protocol-error.ts";
+import { buildBatch, type RecordInput } from "../../protocol/records/builder.ts";
+import { array, bytes, type Input, int32, int64, message, string, uuid, type Value } from "../../protocol/schema.ts";
+import { asciiBytes, asciiText } from "../../storage/files/checkpoint-file.ts";
 
 // The objects that brokers keep next to the remote segments, so that a lost cluster can be recovered:
 //

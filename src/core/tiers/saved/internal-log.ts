@@ -1,18 +1,18 @@
-import { concatBytes } from "../../base/bytes.js";
-import { sleep, type Task } from "../../base/tasks.js";
-import { heapPart } from "../../config/memory/budget.js";
-import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { batchBytes } from "../../protocol/records/batch.js";
-import type { RecordInput } from "../../protocol/records/builder.js";
-import { SCHEMAS_TOPIC } from "../../replication/conditional-append.js";
-import type { Log } from "../../storage/log.js";
-import { readLocal, release } from "../local-reads.js";
-import { TierError } from "../store-tasks.js";
-import type { TierContext } from "../tier-context.js";
-import { batchesOf, logFolder } from "./format.js";
-import { Positions } from "./positions.js";
-import { SharePositions } from "./share-positions.js";
-import type { StateWriter } from "./state-writer.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { sleep, type Task } from "../../base/tasks.ts";
+import { heapPart } from "../../config/memory/budget.ts";
+import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { batchBytes } from "../../protocol/records/batch.ts";
+import type { RecordInput } from "../../protocol/records/builder.ts";
+import { SCHEMAS_TOPIC } from "../../replication/conditional-append.ts";
+import type { Log } from "../../storage/log.ts";
+import { readLocal, release } from "../local-reads.ts";
+import { TierError } from "../store-tasks.ts";
+import type { TierContext } from "../tier-context.ts";
+import { batchesOf, logFolder } from "./format.ts";
+import { Positions } from "./positions.ts";
+import { SharePositions } from "./share-positions.ts";
+import type { StateWriter } from "./state-writer.ts";
 
 /** The topics whose contents are saved, because they cannot be tiered. */
 export const SAVED_TOPICS: readonly string[] = [SCHEMAS_TOPIC, GROUP_COORDINATOR.topic, SHARE_COORDINATOR.topic];

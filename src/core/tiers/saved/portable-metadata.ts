@@ -1,10 +1,10 @@
-import { isBackupReport } from "../../base/backup-time.js";
-import { isSecret } from "../../config/problems.js";
-import { ConfigResource, type MetadataImage } from "../../metadata/image.js";
-import { snapshotRecords } from "../../metadata/snapshot.js";
-import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
-import { buildBatch, type RecordInput } from "../../protocol/records/builder.js";
-import type { RecordCodecs } from "./format.js";
+import { isBackupReport } from "../../base/backup-time.ts";
+import { isSecret } from "../../config/problems.ts";
+import { ConfigResource, type MetadataImage } from "../../metadata/image.ts";
+import { snapshotRecords } from "../../metadata/snapshot.ts";
+import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.ts";
+import { buildBatch, type RecordInput } from "../../protocol/records/builder.ts";
+import type { RecordCodecs } from "./format.ts";
 
 /** Encodes the metadata as one batch, without delegation tokens, the brokers' secrets and the last backup's time. */
 export function encodePortableMetadata(image: MetadataImage, codecs: RecordCodecs, showsUsers: boolean): Uint8Array {

@@ -1,19 +1,19 @@
-import type { TopicPartition } from "../../base/topic-partition.js";
-import { ZERO_UUID } from "../../base/uuid.js";
-import { GroupOffsets } from "../../groups/offsets/group-offsets.js";
+import type { TopicPartition } from "../../base/topic-partition.ts";
+import { ZERO_UUID } from "../../base/uuid.ts";
+import { GroupOffsets } from "../../groups/offsets/group-offsets.ts";
 import {
   decodeRecordKey,
   decodeRecordValue,
   encodeRecordKey,
   encodeRecordValue,
   recordTypeOf,
-} from "../../protocol/coordinator-record.js";
-import { GroupRecords } from "../../protocol/group-records.js";
-import { isControl, isTransactional, producerId } from "../../protocol/records/batch.js";
-import type { RecordInput } from "../../protocol/records/builder.js";
-import { ControlType, parseControlType } from "../../protocol/records/control.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { RecordCodecs } from "./format.js";
+} from "../../protocol/coordinator-record.ts";
+import { GroupRecords } from "../../protocol/group-records.ts";
+import { isControl, isTransactional, producerId } from "../../protocol/records/batch.ts";
+import type { RecordInput } from "../../protocol/records/builder.ts";
+import { ControlType, parseControlType } from "../../protocol/records/control.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { RecordCodecs } from "./format.ts";
 
 const { OffsetCommit, LegacyOffsetCommit } = GroupRecords;
 const VALUE_VERSION = 4;

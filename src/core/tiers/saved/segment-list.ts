@@ -1,11 +1,11 @@
-import { concatBytes } from "../../base/bytes.js";
-import { sleep, type Task } from "../../base/tasks.js";
-import type { RecordInput } from "../../protocol/records/builder.js";
-import type { RemoteSegment } from "../remote-segments.js";
-import { encodeSegmentEvent, eventsOf, SegmentState } from "../segment-events.js";
-import type { TierContext } from "../tier-context.js";
-import { batchesOf, type SavedState } from "./format.js";
-import type { StateWriter } from "./state-writer.js";
+import { concatBytes } from "../../base/bytes.ts";
+import { sleep, type Task } from "../../base/tasks.ts";
+import type { RecordInput } from "../../protocol/records/builder.ts";
+import type { RemoteSegment } from "../remote-segments.ts";
+import { encodeSegmentEvent, eventsOf, SegmentState } from "../segment-events.ts";
+import type { TierContext } from "../tier-context.ts";
+import { batchesOf, type SavedState } from "./format.ts";
+import type { StateWriter } from "./state-writer.ts";
 
 /** Number of segments up to which a list is always saved whole, and that number in the simulator. */
 const SHORT_LIST = 100;

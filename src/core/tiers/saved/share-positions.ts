@@ -4,15 +4,15 @@ import {
   encodeRecordKey,
   encodeRecordValue,
   recordTypeOf,
-} from "../../protocol/coordinator-record.js";
-import { isControl } from "../../protocol/records/batch.js";
-import type { RecordInput } from "../../protocol/records/builder.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { ShareSnapshotValue } from "../../protocol/share-records/00-share-snapshot.js";
-import { ShareRecords } from "../../protocol/share-records.js";
-import { countFinished, mergeBatches } from "../../shares/state-batches.js";
-import { coordinatorKey, type ShareKey } from "../../shares/state-operations.js";
-import type { RecordCodecs } from "./format.js";
+} from "../../protocol/coordinator-record.ts";
+import { isControl } from "../../protocol/records/batch.ts";
+import type { RecordInput } from "../../protocol/records/builder.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { ShareSnapshotValue } from "../../protocol/share-records/00-share-snapshot.ts";
+import { ShareRecords } from "../../protocol/share-records.ts";
+import { countFinished, mergeBatches } from "../../shares/state-batches.ts";
+import { coordinatorKey, type ShareKey } from "../../shares/state-operations.ts";
+import type { RecordCodecs } from "./format.ts";
 
 const { ShareSnapshot, ShareUpdate } = ShareRecords;
 

@@ -1,15 +1,15 @@
-import { attempt, type Task } from "../../base/tasks.js";
-import type { MetadataImage } from "../../metadata/image.js";
-import type { Work } from "../../ports/index.js";
-import { MAX_BATCH_BYTES } from "../../raft/raft-log.js";
-import type { Partition } from "../../replication/partition.js";
-import { removeState } from "../removals.js";
-import { TierError } from "../store-tasks.js";
-import type { TierContext } from "../tier-context.js";
-import { encodeReport, parseVersion, versionsIn } from "./format.js";
-import { InternalLog, SAVED_TOPICS } from "./internal-log.js";
-import { encodePortableMetadata } from "./portable-metadata.js";
-import { METADATA_FOLDER, type StateWriter } from "./state-writer.js";
+import { attempt, type Task } from "../../base/tasks.ts";
+import type { MetadataImage } from "../../metadata/image.ts";
+import type { Work } from "../../ports/index.ts";
+import { MAX_BATCH_BYTES } from "../../raft/raft-log.ts";
+import type { Partition } from "../../replication/partition.ts";
+import { removeState } from "../removals.ts";
+import { TierError } from "../store-tasks.ts";
+import type { TierContext } from "../tier-context.ts";
+import { encodeReport, parseVersion, versionsIn } from "./format.ts";
+import { InternalLog, SAVED_TOPICS } from "./internal-log.ts";
+import { encodePortableMetadata } from "./portable-metadata.ts";
+import { METADATA_FOLDER, type StateWriter } from "./state-writer.ts";
 
 const IMAGE_PARTS = [
   "features",

@@ -1,9 +1,9 @@
-import { assert } from "../../base/assert.js";
-import type { Task } from "../../base/tasks.js";
-import { REBUILD_EPOCHS } from "../deleted-topics.js";
-import { removeState } from "../removals.js";
-import { inStore } from "../store-tasks.js";
-import type { TierContext } from "../tier-context.js";
+import { assert } from "../../base/assert.ts";
+import type { Task } from "../../base/tasks.ts";
+import { REBUILD_EPOCHS } from "../deleted-topics.ts";
+import { removeState } from "../removals.ts";
+import { inStore } from "../store-tasks.ts";
+import type { TierContext } from "../tier-context.ts";
 import {
   applyDelta,
   clusterFolder,
@@ -14,7 +14,7 @@ import {
   type SavedState,
   versionName,
   versionsIn,
-} from "./format.js";
+} from "./format.ts";
 
 export const METADATA_FOLDER = "metadata";
 

@@ -1,18 +1,18 @@
-import { assert } from "../../base/assert.js";
-import type { Task } from "../../base/tasks.js";
-import type { RemotePartition } from "../../ports/remote-store.js";
-import { batchBytes } from "../../protocol/records/batch.js";
-import { RecordCursor } from "../../protocol/records/cursor.js";
-import type { Partition } from "../../replication/partition.js";
-import type { Log } from "../../storage/log.js";
-import type { MetadataTopic } from "../metadata-topic.js";
-import { type RemoteSegment, RemoteSegments } from "../remote-segments.js";
-import { decodeSegmentEvent, SegmentState } from "../segment-events.js";
-import { TierError } from "../store-tasks.js";
-import type { TierContext } from "../tier-context.js";
-import { logFolder, type RecordCodecs, type SavedState } from "./format.js";
-import { SegmentList } from "./segment-list.js";
-import type { StateWriter } from "./state-writer.js";
+import { assert } from "../../base/assert.ts";
+import type { Task } from "../../base/tasks.ts";
+import type { RemotePartition } from "../../ports/remote-store.ts";
+import { batchBytes } from "../../protocol/records/batch.ts";
+import { RecordCursor } from "../../protocol/records/cursor.ts";
+import type { Partition } from "../../replication/partition.ts";
+import type { Log } from "../../storage/log.ts";
+import type { MetadataTopic } from "../metadata-topic.ts";
+import { type RemoteSegment, RemoteSegments } from "../remote-segments.ts";
+import { decodeSegmentEvent, SegmentState } from "../segment-events.ts";
+import { TierError } from "../store-tasks.ts";
+import type { TierContext } from "../tier-context.ts";
+import { logFolder, type RecordCodecs, type SavedState } from "./format.ts";
+import { SegmentList } from "./segment-list.ts";
+import type { StateWriter } from "./state-writer.ts";
 
 /** Returns the finished segments that a tiered log's state lists. */
 export function finishedIn(name: RemotePartition, { batches }: SavedState, codecs: RecordCodecs): RemoteSegment[] {

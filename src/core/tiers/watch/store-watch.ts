@@ -1,5 +1,5 @@
-import type { MonotonicClock } from "../../ports/index.js";
-import type { RemoteStore, RemoteUpload, StoreCompletion } from "../../ports/remote-store.js";
+import type { MonotonicClock } from "../../ports/index.ts";
+import type { RemoteStore, RemoteUpload, StoreCompletion } from "../../ports/remote-store.ts";
 
 /** Time without any response after which a store with open operations hangs, in ms. */
 const HANG_MS = 60_000;

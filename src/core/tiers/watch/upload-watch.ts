@@ -1,4 +1,4 @@
-import type { TieredLog } from "../tiered-log.js";
+import type { TieredLog } from "../tiered-log.ts";
 
 /**
  * Measures how long closed segments wait for their upload. The records' timestamps would not do,

@@ -1,22 +1,22 @@
-import { EventFeed } from "../../base/events.js";
-import { PersistentMap } from "../../base/persistent-map.js";
-import { brokerConfigOf } from "../../config/testing/broker-config.js";
-import { resultOf } from "../../coordinator/coordinator-result.js";
-import { TestCoordinatorLogs } from "../../coordinator/testing/coordinator-logs.js";
-import { TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.js";
-import { MetadataDelta } from "../../metadata/delta.js";
+import { EventFeed } from "../../base/events.ts";
+import { PersistentMap } from "../../base/persistent-map.ts";
+import { brokerConfigOf } from "../../config/testing/broker-config.ts";
+import { resultOf } from "../../coordinator/coordinator-result.ts";
+import { TestCoordinatorLogs } from "../../coordinator/testing/coordinator-logs.ts";
+import { TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.ts";
+import { MetadataDelta } from "../../metadata/delta.ts";
 import {
   emptyImage,
   type MetadataImage,
   type PartitionImage,
   RECOVERED,
   type TopicImage,
-} from "../../metadata/image.js";
-import { errorName } from "../../protocol/errors.js";
-import { BrokerLinks } from "../broker-links.js";
-import type { Marker } from "../ending.js";
-import { type PartitionSets, type TransactionFields, transactionRecord } from "../transaction.js";
-import { TransactionCoordinator, type TransactionResponse } from "../transaction-coordinator.js";
+} from "../../metadata/image.ts";
+import { errorName } from "../../protocol/errors.ts";
+import { BrokerLinks } from "../broker-links.ts";
+import type { Marker } from "../ending.ts";
+import { type PartitionSets, type TransactionFields, transactionRecord } from "../transaction.ts";
+import { TransactionCoordinator, type TransactionResponse } from "../transaction-coordinator.ts";
 
 const ID = "transfers";
 

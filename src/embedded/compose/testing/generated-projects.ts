@@ -2,13 +2,10 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { type Fields, fieldsOf, listOf } from "../fields.js";
+import { type Fields, fieldsOf, listOf } from "../fields.ts";
 
 /** One line for each seed, from 1: what `docker compose config` made of that project. */
-export const ANSWERS: URL = new URL(
-  "../../../../../src/embedded/compose/testing/compose-answers.jsonl",
-  import.meta.url,
-);
+export const ANSWERS: URL = new URL("compose-answers.jsonl", import.meta.url);
 
 // "%" stands for a dollar sign.
 const REFERENCES = ["%A", "%{B}x", "%{C:-d}", "%{C-%{A}}", "%{A:+y}%{E+z}", "%%A", "%{D:-%{B:-n}}", "a b", "5 % 3"];

@@ -1,7 +1,7 @@
-// Records Compose's answers, which needs no engine: node dist/src/embedded/compose/testing/record-answers.js PROGRAM COUNT
+// Records Compose's answers, which needs no engine: node src/embedded/compose/testing/record-answers.ts PROGRAM COUNT
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
-import { ANSWERS, readGenerated } from "./generated-projects.js";
+import { ANSWERS, readGenerated } from "./generated-projects.ts";
 
 const [program, count] = process.argv.slice(2);
 const lines = Array.from({ length: Number(count) }, (_, index) =>

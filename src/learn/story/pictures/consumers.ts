@@ -1,7 +1,7 @@
-import type { ConsoleEvent } from "../../../console/event.js";
-import { counted } from "../../../core/base/text.js";
-import { numbersIn, partitionsText } from "../program-events.js";
-import { type Box, type Facts, middleOf, type Picture, type Tag, type Tile, tag, type Wire } from "./picture.js";
+import type { ConsoleEvent } from "../../../console/event.ts";
+import { counted } from "../../../core/base/text.ts";
+import { numbersIn, partitionsText } from "../program-events.ts";
+import { type Box, type Facts, middleOf, type Picture, type Tag, type Tile, tag, type Wire } from "./picture.ts";
 
 const MEMBERS = ["Ann", "Ben"];
 const PARTITIONS = [0, 1, 2];

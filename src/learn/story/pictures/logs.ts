@@ -1,7 +1,7 @@
-import { counted } from "../../../core/base/text.js";
-import { buildConsumerView, buildLogView } from "../log-cells.js";
-import { numbersIn } from "../program-events.js";
-import { type Box, type Facts, middleOf, type Picture, type Tile, tag } from "./picture.js";
+import { counted } from "../../../core/base/text.ts";
+import { buildConsumerView, buildLogView } from "../log-cells.ts";
+import { numbersIn } from "../program-events.ts";
+import { type Box, type Facts, middleOf, type Picture, type Tile, tag } from "./picture.ts";
 
 /** Looks of a transactional log's offsets, by state. */
 const TRANSACTION_LOOKS: Readonly<Record<string, Partial<Tile>>> = {

@@ -1,6 +1,6 @@
-import type { ConsoleEvent } from "../../../console/event.js";
-import type { Play } from "../play.js";
-import type { Story } from "../story.js";
+import type { ConsoleEvent } from "../../../console/event.ts";
+import type { Play } from "../play.ts";
+import type { Story } from "../story.ts";
 
 // The parts of every picture: a row of boxes, a second row below it, and wires between the two.
 

@@ -1,10 +1,10 @@
-import type { ChapterRun, PictureKind } from "../../chapters/chapter.js";
-import type { Play } from "../play.js";
-import type { Story } from "../story.js";
-import { groupPicture, offsetsPicture, queuePicture } from "./consumers.js";
-import { compactionPicture, retriesPicture, tiersPicture, transactionsPicture } from "./logs.js";
-import type { Facts, Picture } from "./picture.js";
-import { quorumPicture } from "./quorum.js";
+import type { ChapterRun, PictureKind } from "../../chapters/chapter.ts";
+import type { Play } from "../play.ts";
+import type { Story } from "../story.ts";
+import { groupPicture, offsetsPicture, queuePicture } from "./consumers.ts";
+import { compactionPicture, retriesPicture, tiersPicture, transactionsPicture } from "./logs.ts";
+import type { Facts, Picture } from "./picture.ts";
+import { quorumPicture } from "./quorum.ts";
 
 const PICTURES: Readonly<Record<PictureKind, (facts: Facts) => Picture>> = {
   group: groupPicture,

@@ -1,5 +1,5 @@
-import { numbersIn } from "../program-events.js";
-import { type Box, type Facts, middleOf, type Picture, type Tile } from "./picture.js";
+import { numbersIn } from "../program-events.ts";
+import { type Box, type Facts, middleOf, type Picture, type Tile } from "./picture.ts";
 
 /** Draws the controllers, their votes, and whether those are a majority. */
 export function quorumPicture({ events, story }: Facts): Picture {

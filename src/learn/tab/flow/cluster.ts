@@ -1,13 +1,13 @@
-import { type BrokerEvent, EventFeed } from "../../../core/base/events.js";
-import { BROKER_PORT, BrokerProgram } from "../../../sim/broker-program.js";
-import { HEARTBEAT_MS } from "../../../sim/clients/consumer.js";
-import { SimCluster } from "../../../sim/cluster.js";
-import type { SimProcess } from "../../../sim/kernel/process.js";
-import { createSimPorts } from "../../../sim/ports.js";
-import type { SimNode } from "../../../sim/sim-node.js";
-import { ClusterClient } from "../../../sim/workload/client.js";
-import { rackOf, type Settings } from "../../flow/run.js";
-import { TOPIC } from "./ledger.js";
+import { type BrokerEvent, EventFeed } from "../../../core/base/events.ts";
+import { BROKER_PORT, BrokerProgram } from "../../../sim/broker-program.ts";
+import { HEARTBEAT_MS } from "../../../sim/clients/consumer.ts";
+import { SimCluster } from "../../../sim/cluster.ts";
+import type { SimProcess } from "../../../sim/kernel/process.ts";
+import { createSimPorts } from "../../../sim/ports.ts";
+import type { SimNode } from "../../../sim/sim-node.ts";
+import { ClusterClient } from "../../../sim/workload/client.ts";
+import { rackOf, type Settings } from "../../flow/run.ts";
+import { TOPIC } from "./ledger.ts";
 
 const NETWORK = { latencyMinUs: 80, latencySpreadUs: 120, splitOneOf: 0, spikeOneOf: 0, spikeUs: 0 };
 const DISK = { readUs: 40, writeUs: 40, syncUs: 500 };

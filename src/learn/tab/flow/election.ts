@@ -1,9 +1,9 @@
-import { EventFeed } from "../../../core/base/events.js";
-import type { HoldfastNode } from "../../../core/server/node.js";
-import { BrokerProgram } from "../../../sim/broker-program.js";
-import { SimCluster } from "../../../sim/cluster.js";
-import type { SimNode } from "../../../sim/sim-node.js";
-import { type ElectionFrame, type ElectionKind, FETCH_TIMEOUT_MS, type VoterView } from "../../flow/election.js";
+import { EventFeed } from "../../../core/base/events.ts";
+import type { HoldfastNode } from "../../../core/server/node.ts";
+import { BrokerProgram } from "../../../sim/broker-program.ts";
+import { SimCluster } from "../../../sim/cluster.ts";
+import type { SimNode } from "../../../sim/sim-node.ts";
+import { type ElectionFrame, type ElectionKind, FETCH_TIMEOUT_MS, type VoterView } from "../../flow/election.ts";
 
 /** Messages take longer than the time between two looks, so that each has a frame of its own. */
 const NETWORK = { latencyMinUs: 4_000, latencySpreadUs: 2_000, splitOneOf: 0, spikeOneOf: 0, spikeUs: 0 };

@@ -1,5 +1,5 @@
-import { partitionForKey } from "../../../core/base/partitioner.js";
-import { type Counts, FLIGHT_TICKS, type Tail } from "../../flow/view.js";
+import { partitionForKey } from "../../../core/base/partitioner.ts";
+import { type Counts, FLIGHT_TICKS, type Tail } from "../../flow/view.ts";
 
 export const TOPIC = "orders";
 /** The customers, in the order of their messages. With three partitions, these take turns. */

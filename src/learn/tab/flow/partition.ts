@@ -1,9 +1,9 @@
-import type { BrokerEvent } from "../../../core/base/events.js";
-import { DATA_DIRECTORIES } from "../../../sim/data-directories.js";
-import type { SimNode } from "../../../sim/sim-node.js";
-import { readRecords, splitBatches } from "../../../sim/workload/records.js";
-import type { Loss } from "../../flow/view.js";
-import { type Ledger, type Message, TOPIC } from "./ledger.js";
+import type { BrokerEvent } from "../../../core/base/events.ts";
+import { DATA_DIRECTORIES } from "../../../sim/data-directories.ts";
+import type { SimNode } from "../../../sim/sim-node.ts";
+import { readRecords, splitBatches } from "../../../sim/workload/records.ts";
+import type { Loss } from "../../flow/view.ts";
+import { type Ledger, type Message, TOPIC } from "./ledger.ts";
 
 /** The messages in a replica's segment file, by offset, and the number of bytes that they take up. */
 interface DiskLog {

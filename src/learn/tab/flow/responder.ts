@@ -1,6 +1,6 @@
-import { messageOf } from "../../../runtime/failure.js";
-import type { FlowRequest, FlowResponse } from "../../flow/view.js";
-import { FlowWorld } from "./world.js";
+import { messageOf } from "../../../runtime/failure.ts";
+import type { FlowRequest, FlowResponse } from "../../flow/view.ts";
+import { FlowWorld } from "./world.ts";
 
 /** Returns the function that handles the requests of the chapter's page. Time passes only on request. */
 export function createFlowResponder(): (request: FlowRequest) => FlowResponse {

@@ -1,9 +1,9 @@
-import type { BrokerEvent } from "../../../core/base/events.js";
-import { Consumer } from "../../../sim/clients/consumer.js";
-import { PartitionWriter } from "../../../sim/clients/producer.js";
-import { SetupClient } from "../../../sim/clients/setup-client.js";
-import type { SimProcess } from "../../../sim/kernel/process.js";
-import type { SimNode } from "../../../sim/sim-node.js";
+import type { BrokerEvent } from "../../../core/base/events.ts";
+import { Consumer } from "../../../sim/clients/consumer.ts";
+import { PartitionWriter } from "../../../sim/clients/producer.ts";
+import { SetupClient } from "../../../sim/clients/setup-client.ts";
+import type { SimProcess } from "../../../sim/kernel/process.ts";
+import type { SimNode } from "../../../sim/sim-node.ts";
 import {
   type Action,
   brokersAt,
@@ -13,7 +13,7 @@ import {
   type Move,
   type Run,
   TICK_MS,
-} from "../../flow/run.js";
+} from "../../flow/run.ts";
 import {
   COPY_TICKS,
   FLIGHT_TICKS,
@@ -21,10 +21,10 @@ import {
   type Loss,
   type PartitionView,
   type ReplicaView,
-} from "../../flow/view.js";
-import { FlowCluster } from "./cluster.js";
-import { Ledger, type Message, TOPIC, tailOf } from "./ledger.js";
-import { ObservedPartition } from "./partition.js";
+} from "../../flow/view.ts";
+import { FlowCluster } from "./cluster.ts";
+import { Ledger, type Message, TOPIC, tailOf } from "./ledger.ts";
+import { ObservedPartition } from "./partition.ts";
 
 /** Time that a slow consumer needs for a message, in ms. */
 const SLOW_MS = 2_000;

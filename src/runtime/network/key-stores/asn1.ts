@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { createRequire } from "node:module";
-import { type DerValue, decodeDerValues, objectIdText } from "../../../core/security/der.js";
-import { KeyStoreError } from "./key-store.js";
+import { type DerValue, decodeDerValues, objectIdText } from "../../../core/security/der.ts";
+import { KeyStoreError } from "./key-store.ts";
 
 const require = createRequire(import.meta.url);
 const CONSTRUCTED = 0x20;

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../core/base/random.js";
-import { decodeDerValues } from "../../../core/security/der.js";
-import { KEY_STORES } from "./examples.test.support.js";
-import { readJks } from "./jks.js";
-import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-store.js";
-import { readPem } from "./pem.js";
-import { readPkcs12 } from "./pkcs12.js";
+import { SeededRandom } from "../../../core/base/random.ts";
+import { decodeDerValues } from "../../../core/security/der.ts";
+import { KEY_STORES } from "./examples.test.support.ts";
+import { readJks } from "./jks.ts";
+import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-store.ts";
+import { readPem } from "./pem.ts";
+import { readPkcs12 } from "./pkcs12.ts";
 
 const bytesOf = (name: keyof typeof KEY_STORES): Buffer => Buffer.from(KEY_STORES[name], "base64");
 const jks = readJks(bytesOf("jks"), "canary");

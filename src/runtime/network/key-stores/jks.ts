@@ -1,6 +1,6 @@
 import { createHash, createPrivateKey, type KeyObject, type X509Certificate } from "node:crypto";
-import { Asn1, parseCertificate } from "./asn1.js";
-import { type KeyStore, KeyStoreError, passwordBytes, WrongPasswordError } from "./key-store.js";
+import { Asn1, parseCertificate } from "./asn1.ts";
+import { type KeyStore, KeyStoreError, passwordBytes, WrongPasswordError } from "./key-store.ts";
 
 const KEY_ENTRY = 1;
 const CERTIFICATE_ENTRY = 2;

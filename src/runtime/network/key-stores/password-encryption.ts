@@ -1,8 +1,8 @@
 import { createDecipheriv, createHash, createHmac, pbkdf2Sync } from "node:crypto";
 import { createRequire } from "node:module";
-import { DerTag } from "../../../core/security/der.js";
-import type { Asn1 } from "./asn1.js";
-import { KeyStoreError, passwordBytes, WrongPasswordError } from "./key-store.js";
+import { DerTag } from "../../../core/security/der.ts";
+import type { Asn1 } from "./asn1.ts";
+import { KeyStoreError, passwordBytes, WrongPasswordError } from "./key-store.ts";
 
 // The password-based algorithms of PKCS#12 (RFC 7292) and PKCS#5 (RFC 8018).
 

@@ -1,5 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-store.js";
+import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-store.ts";
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]{1,40})-----((?:[^-]|-(?!-))*)-----END \1-----/g;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { WrongPasswordError } from "./key-store.js";
-import { readPkcs12 } from "./pkcs12.js";
+import { WrongPasswordError } from "./key-store.ts";
+import { readPkcs12 } from "./pkcs12.ts";
 
 /** Trust stores with the same certificate and the password "secret". */
 const STORES = {

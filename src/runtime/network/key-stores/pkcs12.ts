@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from "node:crypto";
-import { Asn1, parseCertificate } from "./asn1.js";
-import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-store.js";
-import { decrypt, verifyMac } from "./password-encryption.js";
+import { Asn1, parseCertificate } from "./asn1.ts";
+import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-store.ts";
+import { decrypt, verifyMac } from "./password-encryption.ts";
 
 const DATA = "1.2.840.113549.1.7.1";
 const ENCRYPTED_DATA = "1.2.840.113549.1.7.6";

@@ -1,9 +1,9 @@
-import { Apis } from "../../../core/protocol/apis.js";
-import { ErrorCode } from "../../../core/protocol/errors.js";
-import type { CheckedCluster } from "../../checkers/cluster-checker.js";
-import { Violation } from "../../checkers/violation.js";
-import type { ClusterClient } from "../client.js";
-import { AdminWorkload } from "./admin-changes.js";
+import { Apis } from "../../../core/protocol/apis.ts";
+import { ErrorCode } from "../../../core/protocol/errors.ts";
+import type { CheckedCluster } from "../../checkers/cluster-checker.ts";
+import { Violation } from "../../checkers/violation.ts";
+import type { ClusterClient } from "../client.ts";
+import { AdminWorkload } from "./admin-changes.ts";
 
 /** Length of the period at the end of a run in which no changes are sent, in ms. */
 const STOP_BEFORE_MS = 8_000;

@@ -1,6 +1,6 @@
-import type { CheckedCluster } from "../../checkers/cluster-checker.js";
-import type { SimProcess } from "../../kernel/process.js";
-import { type ClusterClient, clientFor } from "../client.js";
+import type { CheckedCluster } from "../../checkers/cluster-checker.ts";
+import type { SimProcess } from "../../kernel/process.ts";
+import { type ClusterClient, clientFor } from "../client.ts";
 
 const INTERVAL_US = 700_000;
 

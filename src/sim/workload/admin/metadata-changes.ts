@@ -1,10 +1,10 @@
-import { type Task, TaskRunner } from "../../../core/base/tasks.js";
-import { Apis } from "../../../core/protocol/apis.js";
-import { ErrorCode } from "../../../core/protocol/errors.js";
-import { Violation } from "../../checkers/violation.js";
-import type { ScenarioCluster } from "../../scenario-cluster.js";
-import { type BrokerLink, clientFor } from "../client.js";
-import { TaskClient } from "../task-client.js";
+import { type Task, TaskRunner } from "../../../core/base/tasks.ts";
+import { Apis } from "../../../core/protocol/apis.ts";
+import { ErrorCode } from "../../../core/protocol/errors.ts";
+import { Violation } from "../../checkers/violation.ts";
+import type { ScenarioCluster } from "../../scenario-cluster.ts";
+import { type BrokerLink, clientFor } from "../client.ts";
+import { TaskClient } from "../task-client.ts";
 
 const PAUSE_MS = 1500;
 const SCRAM_SHA_256 = 1;

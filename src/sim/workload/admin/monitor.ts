@@ -1,10 +1,10 @@
-import { type Task, TaskRunner } from "../../../core/base/tasks.js";
-import { type Api, Apis, type RequestOf, type ResponseOf } from "../../../core/protocol/apis.js";
-import { ErrorCode } from "../../../core/protocol/errors.js";
-import { Violation } from "../../checkers/violation.js";
-import type { ScenarioCluster } from "../../scenario-cluster.js";
-import { clientFor } from "../client.js";
-import { TaskClient } from "../task-client.js";
+import { type Task, TaskRunner } from "../../../core/base/tasks.ts";
+import { type Api, Apis, type RequestOf, type ResponseOf } from "../../../core/protocol/apis.ts";
+import { ErrorCode } from "../../../core/protocol/errors.ts";
+import { Violation } from "../../checkers/violation.ts";
+import type { ScenarioCluster } from "../../scenario-cluster.ts";
+import { clientFor } from "../client.ts";
+import { TaskClient } from "../task-client.ts";
 
 const PAUSE_MS = 2000;
 /** A check before a stop waits twice for nodes that do not respond. */

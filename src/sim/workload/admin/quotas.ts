@@ -1,9 +1,9 @@
-import { Apis } from "../../../core/protocol/apis.js";
-import { ErrorCode } from "../../../core/protocol/errors.js";
-import type { CheckedCluster } from "../../checkers/cluster-checker.js";
-import { Violation } from "../../checkers/violation.js";
-import type { ClusterClient } from "../client.js";
-import { AdminWorkload } from "./admin-changes.js";
+import { Apis } from "../../../core/protocol/apis.ts";
+import { ErrorCode } from "../../../core/protocol/errors.ts";
+import type { CheckedCluster } from "../../checkers/cluster-checker.ts";
+import { Violation } from "../../checkers/violation.ts";
+import type { ClusterClient } from "../client.ts";
+import { AdminWorkload } from "./admin-changes.ts";
 
 const TIMEOUT_MS = 4000;
 /** Client ids of the producers and consumers that are throttled. */

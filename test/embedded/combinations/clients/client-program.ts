@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import type { Client, ClientSpec, Library } from "./library.js";
+import type { Client, ClientSpec, Library } from "./library.ts";
 
 export interface ProgramOptions {
   readonly command: string;

@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import kafkajs from "kafkajs";
-import { type Client, type ClientSpec, HEARTBEAT_INTERVAL_MS, type Library, SESSION_TIMEOUT_MS } from "./library.js";
+import { type Client, type ClientSpec, HEARTBEAT_INTERVAL_MS, type Library, SESSION_TIMEOUT_MS } from "./library.ts";
 
 const RETRY = { initialRetryTime: 20, maxRetryTime: 200, retries: 200 };
 /** kafkajs gives up if brokers stop during these steps. The guide says to run the consumer again. */

@@ -3,12 +3,12 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { kafkaJars, runProgram } from "../../../../src/cluster/engines/kafka.js";
-import { repositoryRoot } from "../../../support/repository.js";
-import { createOnce, pythonClients, pythonPath, pythonSkipReason } from "../../../support/tools.js";
-import { ClientProgram } from "./client-program.js";
-import { KafkaJs } from "./kafkajs.js";
-import type { Library, LibraryName } from "./library.js";
+import { kafkaJars, runProgram } from "../../../../src/cluster/engines/kafka.ts";
+import { repositoryRoot } from "../../../support/repository.ts";
+import { createOnce, pythonClients, pythonPath, pythonSkipReason } from "../../../support/tools.ts";
+import { ClientProgram } from "./client-program.ts";
+import { KafkaJs } from "./kafkajs.ts";
+import type { Library, LibraryName } from "./library.ts";
 
 export type Libraries = Readonly<Record<LibraryName, Library>>;
 

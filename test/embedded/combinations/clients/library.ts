@@ -1,4 +1,4 @@
-import type { ClientSettings } from "../../../../src/cluster/security/cluster-security.js";
+import type { ClientSettings } from "../../../../src/cluster/security/cluster-security.ts";
 
 export type LibraryName = "java" | "librdkafka" | "kafkajs";
 type Config = Readonly<Record<string, string>>;

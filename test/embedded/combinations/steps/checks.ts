@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { Holdfast } from "../../../../src/index.js";
-import { type StoredState, visibleValues } from "../model.js";
-import { TOPIC, type World } from "../world.js";
-import { onlyIf, type StepKinds } from "./step.js";
+import type { Holdfast } from "../../../../src/index.ts";
+import { type StoredState, visibleValues } from "../model.ts";
+import { TOPIC, type World } from "../world.ts";
+import { onlyIf, type StepKinds } from "./step.ts";
 
 export async function readValues(cluster: Pick<Holdfast, "records">): Promise<string[]> {
   return (await cluster.records(TOPIC)).map((record) => record.text() ?? "");

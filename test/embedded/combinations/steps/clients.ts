@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { CLIENT_KINDS, parseClientName } from "../clients/library.js";
-import { isTransactional, type Model, type ProducerState } from "../model.js";
-import { TOPIC } from "../world.js";
-import { onlyIf, type StepKinds } from "./step.js";
+import { CLIENT_KINDS, parseClientName } from "../clients/library.ts";
+import { isTransactional, type Model, type ProducerState } from "../model.ts";
+import { TOPIC } from "../world.ts";
+import { onlyIf, type StepKinds } from "./step.ts";
 
 const CLIENT_NAMES: readonly string[] = Object.entries(CLIENT_KINDS).flatMap(([kind, { libraries }]) =>
   libraries.map((library) => `${library}.${kind}`),

@@ -1,9 +1,9 @@
-import type { Damage } from "../../../../src/cluster/faults/corruption.js";
-import type { BrokerHandle, Fault, FaultSpec, Holdfast } from "../../../../src/index.js";
-import { BROKERS, type Outage, PARTITIONS, visibleValues } from "../model.js";
-import { TOPIC, type World } from "../world.js";
-import { checkRecords } from "./checks.js";
-import { onlyIf, type StepKind, type StepKinds } from "./step.js";
+import type { Damage } from "../../../../src/cluster/faults/corruption.ts";
+import type { BrokerHandle, Fault, FaultSpec, Holdfast } from "../../../../src/index.ts";
+import { BROKERS, type Outage, PARTITIONS, visibleValues } from "../model.ts";
+import { TOPIC, type World } from "../world.ts";
+import { checkRecords } from "./checks.ts";
+import { onlyIf, type StepKind, type StepKinds } from "./step.ts";
 
 /** The only broker whose logs are damaged, so that one intact replica remains even during an outage. */
 const DAMAGED_BROKER = 3;

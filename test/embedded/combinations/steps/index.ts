@@ -1,11 +1,11 @@
-import { CHECK_STEPS } from "./checks.js";
-import { CLIENT_STEPS } from "./clients.js";
-import { FAULT_STEPS } from "./faults.js";
-import { LOGIN_STEPS } from "./logins.js";
-import { NAMESPACE_STEPS } from "./namespaces.js";
-import { SNAPSHOT_STEPS } from "./snapshots.js";
-import type { StepKinds } from "./step.js";
-import { TIME_STEPS } from "./time.js";
+import { CHECK_STEPS } from "./checks.ts";
+import { CLIENT_STEPS } from "./clients.ts";
+import { FAULT_STEPS } from "./faults.ts";
+import { LOGIN_STEPS } from "./logins.ts";
+import { NAMESPACE_STEPS } from "./namespaces.ts";
+import { SNAPSHOT_STEPS } from "./snapshots.ts";
+import type { StepKinds } from "./step.ts";
+import { TIME_STEPS } from "./time.ts";
 
 /**
  * All kinds of steps, by name. A new feature adds its steps here, and what they promise to `Model`.

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import kafkajs from "kafkajs";
-import type { AclSpec, Holdfast, LoginOptions, LoginProblem } from "../../../../src/index.js";
-import type { StoredState } from "../model.js";
-import { GUEST, TOPIC } from "../world.js";
-import { onlyIf, type StepKinds } from "./step.js";
+import type { AclSpec, Holdfast, LoginOptions, LoginProblem } from "../../../../src/index.ts";
+import type { StoredState } from "../model.ts";
+import { GUEST, TOPIC } from "../world.ts";
+import { onlyIf, type StepKinds } from "./step.ts";
 
 const GUEST_ACL: AclSpec = { user: GUEST, operation: "describe", topic: TOPIC };
 const PROBLEMS: Readonly<Record<LoginProblem | "wrong-signature", RegExp>> = {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { TopicRecord } from "../../../../src/index.js";
-import type { World } from "../world.js";
-import { listTopics } from "./logins.js";
-import { onlyIf, type StepKinds } from "./step.js";
+import type { TopicRecord } from "../../../../src/index.ts";
+import type { World } from "../world.ts";
+import { listTopics } from "./logins.ts";
+import { onlyIf, type StepKinds } from "./step.ts";
 
 async function checkTopics(world: World): Promise<void> {
   const { cluster, namespace, model } = world;

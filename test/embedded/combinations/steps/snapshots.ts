@@ -1,8 +1,8 @@
-import { Holdfast } from "../../../../src/index.js";
-import type { Model } from "../model.js";
-import { checkRecords } from "./checks.js";
-import { checkGuest } from "./logins.js";
-import { onlyIf, type StepKinds } from "./step.js";
+import { Holdfast } from "../../../../src/index.ts";
+import type { Model } from "../model.ts";
+import { checkRecords } from "./checks.ts";
+import { checkGuest } from "./logins.ts";
+import { onlyIf, type StepKinds } from "./step.ts";
 
 const MAX_SNAPSHOTS = 3;
 

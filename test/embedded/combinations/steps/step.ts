@@ -1,5 +1,5 @@
-import type { Model } from "../model.js";
-import type { World } from "../world.js";
+import type { Model } from "../model.ts";
+import type { World } from "../world.ts";
 
 /** A kind of step. A step is written as its kind's name and a variant, such as "kill 2". */
 export interface StepKind {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { TRANSACTION_TIMEOUT_MINUTES } from "../clients/library.js";
-import { TOPIC } from "../world.js";
-import { readValues } from "./checks.js";
-import { onlyIf, type StepKinds } from "./step.js";
+import { TRANSACTION_TIMEOUT_MINUTES } from "../clients/library.ts";
+import { TOPIC } from "../world.ts";
+import { readValues } from "./checks.ts";
+import { onlyIf, type StepKinds } from "./step.ts";
 
 const MINUTES = { minutes: 2 * TRANSACTION_TIMEOUT_MINUTES, days: 8 * 24 * 60 };
 const VARIANTS = ["minutes alive", "minutes silent", "days alive", "days silent"];

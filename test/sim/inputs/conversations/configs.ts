@@ -4,14 +4,14 @@ import {
   dynamicOnlyDefinitions,
   groupDefinitions,
   topicDefinitions,
-} from "../../../../src/core/config/catalogue.js";
-import type { ConfigDefinition } from "../../../../src/core/config/definition.js";
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import type { Configs } from "../../story/options.js";
-import type { Client } from "../client.js";
-import { abbreviate, configExtremes, INTERNAL_TOPICS } from "../edge-values.js";
-import { Output, stringBytes } from "../raw-encoder.js";
-import { produceAndRead } from "./records.js";
+} from "../../../../src/core/config/catalogue.ts";
+import type { ConfigDefinition } from "../../../../src/core/config/definition.ts";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import type { Configs } from "../../story/options.ts";
+import type { Client } from "../client.ts";
+import { abbreviate, configExtremes, INTERNAL_TOPICS } from "../edge-values.ts";
+import { Output, stringBytes } from "../raw-encoder.ts";
+import { produceAndRead } from "./records.ts";
 
 export const Resource = { topic: 2, broker: 4, logger: 8, clientMetrics: 16, group: 32 } as const;
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];

@@ -1,9 +1,9 @@
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import type { Client } from "../client.js";
-import { describeConfigs, Resource } from "./configs.js";
-import { observer } from "./nodes.js";
-import { read } from "./records.js";
-import { logIn } from "./security.js";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import type { Client } from "../client.ts";
+import { describeConfigs, Resource } from "./configs.ts";
+import { observer } from "./nodes.ts";
+import { read } from "./records.ts";
+import { logIn } from "./security.ts";
 
 /** Asks for everything that the cluster has stored, so that each accepted value must be sent again. */
 export function describeEverything(c: Client): void {

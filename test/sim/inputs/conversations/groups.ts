@@ -1,10 +1,10 @@
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import { ConsumerProtocolAssignment } from "../../../../src/core/protocol/consumer-protocol/assignment.js";
-import { ConsumerProtocolSubscription } from "../../../../src/core/protocol/consumer-protocol/subscription.js";
-import { ErrorCode } from "../../../../src/core/protocol/errors.js";
-import type { CallOptions, Client } from "../client.js";
-import { embedded } from "../raw-encoder.js";
-import { configureGroup } from "./configs.js";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import { ConsumerProtocolAssignment } from "../../../../src/core/protocol/consumer-protocol/assignment.ts";
+import { ConsumerProtocolSubscription } from "../../../../src/core/protocol/consumer-protocol/subscription.ts";
+import { ErrorCode } from "../../../../src/core/protocol/errors.ts";
+import type { CallOptions, Client } from "../client.ts";
+import { embedded } from "../raw-encoder.ts";
+import { configureGroup } from "./configs.ts";
 
 interface Member {
   readonly groupId: string;

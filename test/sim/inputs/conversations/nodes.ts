@@ -1,11 +1,11 @@
 // The client plays another node of the cluster.
 
-import { randomUuid } from "../../../../src/core/base/uuid.js";
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import { DefaultPrincipalData } from "../../../../src/core/protocol/envelope/default-principal-data.js";
-import type { Client } from "../client.js";
-import { PORTS } from "../input-target.js";
-import { embedded } from "../raw-encoder.js";
+import { randomUuid } from "../../../../src/core/base/uuid.ts";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import { DefaultPrincipalData } from "../../../../src/core/protocol/envelope/default-principal-data.ts";
+import type { Client } from "../client.ts";
+import { PORTS } from "../input-target.ts";
+import { embedded } from "../raw-encoder.ts";
 
 const METADATA = {
   name: "__cluster_metadata",

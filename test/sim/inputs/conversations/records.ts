@@ -1,8 +1,8 @@
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import { TRANSACTIONAL_FLAG } from "../../../../src/core/protocol/records/batch.js";
-import { type BatchInput, batch } from "../batches.js";
-import type { CallOptions, Client, Topic } from "../client.js";
-import { INTERNAL_TOPICS } from "../edge-values.js";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import { TRANSACTIONAL_FLAG } from "../../../../src/core/protocol/records/batch.ts";
+import { type BatchInput, batch } from "../batches.ts";
+import type { CallOptions, Client, Topic } from "../client.ts";
+import { INTERNAL_TOPICS } from "../edge-values.ts";
 
 /** Produces two records, some of which are tombstones. Returns the first offset, or 0 after an error. */
 export function produce(

@@ -1,8 +1,8 @@
-import { AclOperation, AclPermission, AclResource } from "../../../../src/core/metadata/acls.js";
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import type { Client, Destination } from "../client.js";
-import { PORTS } from "../input-target.js";
-import { stringBytes } from "../raw-encoder.js";
+import { AclOperation, AclPermission, AclResource } from "../../../../src/core/metadata/acls.ts";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import type { Client, Destination } from "../client.ts";
+import { PORTS } from "../input-target.ts";
+import { stringBytes } from "../raw-encoder.ts";
 
 /** Logs in on a new connection to each broker, as a user to whom ACLs apply. */
 export function logIn(c: Client): void {

@@ -1,8 +1,8 @@
-import { randomUuid } from "../../../../src/core/base/uuid.js";
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import type { Client } from "../client.js";
-import { configureGroup, Resource, setConfigs } from "./configs.js";
-import { produce } from "./records.js";
+import { randomUuid } from "../../../../src/core/base/uuid.ts";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import type { Client } from "../client.ts";
+import { configureGroup, Resource, setConfigs } from "./configs.ts";
+import { produce } from "./records.ts";
 
 export function shareGroup(c: Client): void {
   const [groupId, topic, to] = [c.name("share"), c.topic(), c.groupCoordinator];

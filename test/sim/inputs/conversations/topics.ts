@@ -1,9 +1,9 @@
-import { Apis } from "../../../../src/core/protocol/apis.js";
-import type { Configs } from "../../story/options.js";
-import type { Client } from "../client.js";
-import { DIRECTORIES } from "../input-target.js";
-import { configList, extremeConfig, Resource, setConfigs, TOPIC_CONFIGS } from "./configs.js";
-import { produce, produceAndRead } from "./records.js";
+import { Apis } from "../../../../src/core/protocol/apis.ts";
+import type { Configs } from "../../story/options.ts";
+import type { Client } from "../client.ts";
+import { DIRECTORIES } from "../input-target.ts";
+import { configList, extremeConfig, Resource, setConfigs, TOPIC_CONFIGS } from "./configs.ts";
+import { produce, produceAndRead } from "./records.ts";
 
 const ROLLING = { "segment.ms": "500" };
 const TOPICS: Readonly<Record<string, Configs>> = {

@@ -1,9 +1,9 @@
-import type { Ports } from "../../../ports/index.js";
-import type { SaslClient, SaslServer } from "../../../protocol/sasl/exchange.js";
-import type { FindCredential, TokenLogins } from "../../../protocol/sasl/scram-server.js";
-import type { NamedValues } from "../../listener-values.js";
-import type { SettingProblem } from "../../problems.js";
-import type { JaasModule } from "../jaas.js";
+import type { Ports } from "../../../ports/index.ts";
+import type { SaslClient, SaslServer } from "../../../protocol/sasl/exchange.ts";
+import type { FindCredential, TokenLogins } from "../../../protocol/sasl/scram-server.ts";
+import type { NamedValues } from "../../listener-values.ts";
+import type { SettingProblem } from "../../problems.ts";
+import type { JaasModule } from "../jaas.ts";
 
 /** A SASL mechanism: the configs that it needs, and how its exchanges are created from them. */
 export interface SaslMechanism {

@@ -1,7 +1,7 @@
-import type { OAuth, TokenRules, TokenSource } from "../../../ports/index.js";
-import { OAuthBearerClient, OAuthBearerServer } from "../../../protocol/sasl/oauth-bearer.js";
-import type { SaslMechanism } from "./mechanism.js";
-import { extensionsOf, tokenRules, tokenSource } from "./oauth-settings.js";
+import type { OAuth, TokenRules, TokenSource } from "../../../ports/index.ts";
+import { OAuthBearerClient, OAuthBearerServer } from "../../../protocol/sasl/oauth-bearer.ts";
+import type { SaslMechanism } from "./mechanism.ts";
+import { extensionsOf, tokenRules, tokenSource } from "./oauth-settings.ts";
 
 export const OAUTHBEARER: SaslMechanism = {
   name: "OAUTHBEARER",

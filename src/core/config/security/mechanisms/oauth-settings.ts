@@ -1,9 +1,9 @@
 // Reads Kafka's configs and JAAS options for OAUTHBEARER.
 
-import type { IssuerEndpoint, IssuerSource, TokenRules, TokenSource } from "../../../ports/index.js";
-import { isExtension } from "../../../protocol/sasl/oauth-bearer.js";
-import type { SettingProblem } from "../../problems.js";
-import type { SaslSettings } from "./mechanism.js";
+import type { IssuerEndpoint, IssuerSource, TokenRules, TokenSource } from "../../../ports/index.ts";
+import { isExtension } from "../../../protocol/sasl/oauth-bearer.ts";
+import type { SettingProblem } from "../../problems.ts";
+import type { SaslSettings } from "./mechanism.ts";
 
 export const GROUPS_CLAIM = "holdfast.oauth.groups.claim.name";
 

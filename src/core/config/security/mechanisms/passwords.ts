@@ -1,9 +1,9 @@
-import { PlainClient, PlainServer } from "../../../protocol/sasl/plain.js";
-import { type Login, SaltedPasswords, ScramClient } from "../../../protocol/sasl/scram-client.js";
-import type { ScramMechanism } from "../../../protocol/sasl/scram-mechanisms.js";
-import { ScramServer } from "../../../protocol/sasl/scram-server.js";
-import { JAAS_FILE_HINT, jaasPropertyName } from "../jaas.js";
-import type { SaslMechanism, SaslSettings } from "./mechanism.js";
+import { PlainClient, PlainServer } from "../../../protocol/sasl/plain.ts";
+import { type Login, SaltedPasswords, ScramClient } from "../../../protocol/sasl/scram-client.ts";
+import type { ScramMechanism } from "../../../protocol/sasl/scram-mechanisms.ts";
+import { ScramServer } from "../../../protocol/sasl/scram-server.ts";
+import { JAAS_FILE_HINT, jaasPropertyName } from "../jaas.ts";
+import type { SaslMechanism, SaslSettings } from "./mechanism.ts";
 
 const USER = "user_";
 const LOGIN_OPTIONS = ["username", "password"];

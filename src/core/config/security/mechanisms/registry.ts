@@ -1,7 +1,7 @@
-import { SCRAM_MECHANISMS } from "../../../protocol/sasl/scram-mechanisms.js";
-import type { SaslMechanism } from "./mechanism.js";
-import { OAUTHBEARER } from "./oauth-bearer.js";
-import { PLAIN, scram } from "./passwords.js";
+import { SCRAM_MECHANISMS } from "../../../protocol/sasl/scram-mechanisms.ts";
+import type { SaslMechanism } from "./mechanism.ts";
+import { OAUTHBEARER } from "./oauth-bearer.ts";
+import { PLAIN, scram } from "./passwords.ts";
 
 /** The SASL mechanisms that listeners, connections between nodes and the admin client support. */
 export const MECHANISMS: readonly SaslMechanism[] = [PLAIN, ...SCRAM_MECHANISMS.map(scram), OAUTHBEARER];

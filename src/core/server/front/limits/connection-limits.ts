@@ -1,7 +1,7 @@
-import { INT_MAX } from "../../../config/definition.js";
-import type { ConfigValues } from "../../../config/node-config.js";
-import { Rate } from "../../quotas/rate.js";
-import type { HostAddresses } from "./host-addresses.js";
+import { INT_MAX } from "../../../config/definition.ts";
+import type { ConfigValues } from "../../../config/node-config.ts";
+import { Rate } from "../../quotas/rate.ts";
+import type { HostAddresses } from "./host-addresses.ts";
 
 type LimitName = "max.connections" | "max.connection.creation.rate";
 

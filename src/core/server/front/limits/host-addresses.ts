@@ -1,5 +1,5 @@
-import { addressToBytes, javaAddress } from "../../../base/network-address.js";
-import type { Ports } from "../../../ports/index.js";
+import { addressToBytes, javaAddress } from "../../../base/network-address.ts";
+import type { Ports } from "../../../ports/index.ts";
 
 /** Time after which a name is resolved again, in ms. */
 const REFRESH_MS = 30_000;

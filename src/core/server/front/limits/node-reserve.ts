@@ -1,9 +1,9 @@
-import { Apis } from "../../../protocol/apis.js";
-import type { DecodedRequestHeader } from "../../../protocol/frames.js";
-import { REGISTRY_CLIENT } from "../../../replication/conditional-append.js";
-import type { ListenerInfo } from "../request.js";
-import type { ServerScope } from "../scope.js";
-import type { HostAddresses } from "./host-addresses.js";
+import { Apis } from "../../../protocol/apis.ts";
+import type { DecodedRequestHeader } from "../../../protocol/frames.ts";
+import { REGISTRY_CLIENT } from "../../../replication/conditional-append.ts";
+import type { ListenerInfo } from "../request.ts";
+import type { ServerScope } from "../scope.ts";
+import type { HostAddresses } from "./host-addresses.ts";
 
 const CONNECTIONS_PER_BROKER = 32;
 /** The client ids with which nodes connect to brokers. */

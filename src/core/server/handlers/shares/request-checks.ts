@@ -1,5 +1,5 @@
-import { Rejection } from "../../../groups/modern/rejection.js";
-import { ErrorCode } from "../../../protocol/errors.js";
+import { Rejection } from "../../../groups/modern/rejection.ts";
+import { ErrorCode } from "../../../protocol/errors.ts";
 
 const MAX_MEMBER_ID_LENGTH = 36;
 

@@ -1,15 +1,15 @@
-import { type DescribedShareGroup, describeShareGroup } from "../../../groups/share/description.js";
-import type { ShareHeartbeatResponse } from "../../../groups/share/share-groups.js";
-import { GROUP_COORDINATOR } from "../../../metadata/coordinator-types.js";
-import { Apis } from "../../../protocol/apis.js";
-import { ErrorCode } from "../../../protocol/errors.js";
-import { API_RULES } from "../../../security/authorizer-rules.js";
-import { supportsShareGroups } from "../../../shares/shares.js";
-import { authorize, isAuthorized } from "../../front/access.js";
-import { handler } from "../../front/handler.js";
-import { groupOperations } from "../authorized-operations.js";
-import { groupClient } from "../group-client.js";
-import { DISABLED, memberIdRejection } from "./request-checks.js";
+import { type DescribedShareGroup, describeShareGroup } from "../../../groups/share/description.ts";
+import type { ShareHeartbeatResponse } from "../../../groups/share/share-groups.ts";
+import { GROUP_COORDINATOR } from "../../../metadata/coordinator-types.ts";
+import { Apis } from "../../../protocol/apis.ts";
+import { ErrorCode } from "../../../protocol/errors.ts";
+import { API_RULES } from "../../../security/authorizer-rules.ts";
+import { supportsShareGroups } from "../../../shares/shares.ts";
+import { authorize, isAuthorized } from "../../front/access.ts";
+import { handler } from "../../front/handler.ts";
+import { groupOperations } from "../authorized-operations.ts";
+import { groupClient } from "../group-client.ts";
+import { DISABLED, memberIdRejection } from "./request-checks.ts";
 
 export const shareGroupHeartbeat = handler({
   api: Apis.ShareGroupHeartbeat,

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Apis } from "../../../protocol/apis.js";
-import { AcknowledgeType } from "../../../shares/acknowledgements.js";
-import { batchOf } from "../../../storage/testing/batches.js";
-import { FrontBench, type TestClient } from "../../front/front.test.support.js";
+import { Apis } from "../../../protocol/apis.ts";
+import { AcknowledgeType } from "../../../shares/acknowledgements.ts";
+import { batchOf } from "../../../storage/testing/batches.ts";
+import { FrontBench, type TestClient } from "../../front/front.test.support.ts";
 
 const { accept, reject, release } = AcknowledgeType;
 const LOCKS = 100;

@@ -1,11 +1,11 @@
-import type { Uuid } from "../../../base/uuid.js";
-import type { Rejection } from "../../../groups/modern/rejection.js";
-import type { Apis } from "../../../protocol/apis.js";
-import { ErrorCode } from "../../../protocol/errors.js";
-import type { Input } from "../../../protocol/schema.js";
-import type { ShareRead } from "../../../shares/share-read.js";
-import type { BrokerScope } from "../../front/scope.js";
-import { nodeEndpoints } from "../node-endpoints.js";
+import type { Uuid } from "../../../base/uuid.ts";
+import type { Rejection } from "../../../groups/modern/rejection.ts";
+import type { Apis } from "../../../protocol/apis.ts";
+import { ErrorCode } from "../../../protocol/errors.ts";
+import type { Input } from "../../../protocol/schema.ts";
+import type { ShareRead } from "../../../shares/share-read.ts";
+import type { BrokerScope } from "../../front/scope.ts";
+import { nodeEndpoints } from "../node-endpoints.ts";
 
 interface PartitionResult {
   read: ShareRead | null;

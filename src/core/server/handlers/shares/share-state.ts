@@ -1,9 +1,9 @@
-import type { Uuid } from "../../../base/uuid.js";
-import { SHARE_COORDINATOR } from "../../../metadata/coordinator-types.js";
-import { type Api, Apis } from "../../../protocol/apis.js";
-import { gather } from "../../../shares/gather.js";
-import type { StateOperation, StateResult } from "../../../shares/state-operations.js";
-import { type Handler, handler } from "../../front/handler.js";
+import type { Uuid } from "../../../base/uuid.ts";
+import { SHARE_COORDINATOR } from "../../../metadata/coordinator-types.ts";
+import { type Api, Apis } from "../../../protocol/apis.ts";
+import { gather } from "../../../shares/gather.ts";
+import type { StateOperation, StateResult } from "../../../shares/state-operations.ts";
+import { type Handler, handler } from "../../front/handler.ts";
 
 /** The shape that the share coordinator's requests have in common. */
 interface StateRequest {

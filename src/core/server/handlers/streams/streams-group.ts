@@ -1,25 +1,25 @@
-import { Rejection } from "../../../groups/modern/rejection.js";
-import { type DescribedStreamsGroup, describeStreamsGroup } from "../../../groups/streams/description.js";
-import { StreamsGroup } from "../../../groups/streams/group.js";
-import { heartbeatRejection, topicNamesRejection } from "../../../groups/streams/request-checks.js";
-import { StatusCode, summarizeTopics } from "../../../groups/streams/status.js";
+import { Rejection } from "../../../groups/modern/rejection.ts";
+import { type DescribedStreamsGroup, describeStreamsGroup } from "../../../groups/streams/description.ts";
+import { StreamsGroup } from "../../../groups/streams/group.ts";
+import { heartbeatRejection, topicNamesRejection } from "../../../groups/streams/request-checks.ts";
+import { StatusCode, summarizeTopics } from "../../../groups/streams/status.ts";
 import {
   type HeartbeatOutcome,
   StreamsGroups,
   type StreamsHeartbeatResponse,
-} from "../../../groups/streams/streams-groups.js";
-import { topicsOf } from "../../../groups/streams/topology.js";
-import { GROUP_COORDINATOR } from "../../../metadata/coordinator-types.js";
-import { STREAMS_VERSION } from "../../../metadata/feature-levels.js";
-import { Apis } from "../../../protocol/apis.js";
-import { ErrorCode } from "../../../protocol/errors.js";
-import { API_RULES } from "../../../security/authorizer-rules.js";
-import { authorize, isAuthorized } from "../../front/access.js";
-import { type Handler, handler } from "../../front/handler.js";
-import type { Request } from "../../front/request.js";
-import type { BrokerScope } from "../../front/scope.js";
-import { groupOperations } from "../authorized-operations.js";
-import { groupClient } from "../group-client.js";
+} from "../../../groups/streams/streams-groups.ts";
+import { topicsOf } from "../../../groups/streams/topology.ts";
+import { GROUP_COORDINATOR } from "../../../metadata/coordinator-types.ts";
+import { STREAMS_VERSION } from "../../../metadata/feature-levels.ts";
+import { Apis } from "../../../protocol/apis.ts";
+import { ErrorCode } from "../../../protocol/errors.ts";
+import { API_RULES } from "../../../security/authorizer-rules.ts";
+import { authorize, isAuthorized } from "../../front/access.ts";
+import { type Handler, handler } from "../../front/handler.ts";
+import type { Request } from "../../front/request.ts";
+import type { BrokerScope } from "../../front/scope.ts";
+import { groupOperations } from "../authorized-operations.ts";
+import { groupClient } from "../group-client.ts";
 
 type HeartbeatRequest = Request<typeof Apis.StreamsGroupHeartbeat>;
 
