@@ -8,6 +8,7 @@ import { ProcessHistory } from "../../src/console/server/feed/process-history.ts
 import { HistoryRecorder } from "../../src/console/server/history-recorder.ts";
 import { addRoutes } from "../../src/console/server/routes/routes.ts";
 import { ClientWorld } from "../../src/learn/tab/client-world.ts";
+import { instantRequest } from "../../src/learn/tab/instant-request.ts";
 
 /** Virtual time that an operation may take, in µs. */
 const LIMIT_US = 120_000_000;
@@ -59,15 +60,8 @@ export class SimulatedConsole {
 
   /** Calls a route: with GET, or with POST if there is a `body`. Asserts the response's `status`. */
   async route<R>(path: string, body?: object, status = 200): Promise<R> {
-    // Reading the body of a real request takes real time, during which the simulation would continue.
-    const request = {
-      method: body === undefined ? "GET" : "POST",
-      url: `http://console${path}`,
-      headers: new Headers(),
-      text: async () => JSON.stringify(body),
-      json: async () => body,
-    };
-    const response = await this.finish(Promise.resolve(this.app.fetch(request as unknown as Request)));
+    const request = instantRequest(body === undefined ? "GET" : "POST", `http://console${path}`, body);
+    const response = await this.finish(Promise.resolve(this.app.fetch(request)));
     const text = await response.text();
     assert.equal(response.status, status, `${path}: ${text}`);
     return JSON.parse(text) as R;

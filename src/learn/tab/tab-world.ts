@@ -7,6 +7,7 @@ import { Failure } from "../../runtime/failure.ts";
 import { TraceHash } from "../../sim/kernel/trace.ts";
 import { courseRoutes } from "../server/routes.ts";
 import { ClientWorld } from "./client-world.ts";
+import { instantRequest } from "./instant-request.ts";
 import { type Action, type Command, type Moment, type Script, SERVING_US } from "./protocol.ts";
 
 /** A response from one of the console's routes. */
@@ -140,17 +141,7 @@ export class TabWorld {
   }
 
   private async request(method: string, path: string, body: unknown): Promise<Response> {
-    const text = JSON.stringify(body ?? null);
-    // Use a fake request, because reading the body of a real request takes real time, during which
-    // the simulation would continue.
-    const request = {
-      method,
-      url: `http://tab${path}`,
-      headers: new Headers(),
-      text: () => Promise.resolve(text),
-      json: () => Promise.resolve(JSON.parse(text) as unknown),
-    };
-    return this.app.fetch(request as unknown as Request);
+    return this.app.fetch(instantRequest(method, `http://tab${path}`, body));
   }
 }
 
