@@ -90,7 +90,7 @@ class Generator {
       ...this.some(0.3, 'java_package = "a.b"', "optimize_for = CODE_SIZE"),
       ...this.custom("file"),
     ];
-    const declarations = this.declare(scope, 2).map((each) => this.type(each));
+    const declarations = this.declareTypes(scope, 2).map((each) => this.type(each));
     const [input, output] = [0, 1].map(
       () => `(${random.pick(["", "stream "])}${this.reference(scope, this.pickMessage())})`,
     );
@@ -111,13 +111,13 @@ class Generator {
   }
 
   /** Invents the types of a scope. Their names recur in other scopes, so that they hide each other. */
-  private declare(scope: string, depth: number): Type[] {
+  private declareTypes(scope: string, depth: number): Type[] {
     const { random } = this;
     const names = random.shuffle(["Item", "Order", "Line", "Kind"]).slice(0, random.below(4) + Number(depth === 2));
     return names.map((name, at) => {
       const path = `${scope}.${name}`;
       const isEnum = at > 0 && random.chance(0.3);
-      const type = { name, path, nested: isEnum ? null : depth > 0 ? this.declare(path, depth - 1) : [] };
+      const type = { name, path, nested: isEnum ? null : depth > 0 ? this.declareTypes(path, depth - 1) : [] };
       this.types.push(type);
       return type;
     });

@@ -42,18 +42,18 @@ class AvroParser {
   parse(text: string, parts: PartCount): AvroFile {
     const json = parseJsonTree(text, { allowsComments: true, parts });
     // A name may be used before its definition, so the first pass only collects the named types.
-    this.declare(json, "");
+    this.declareTypes(json, "");
     const root = this.readType(json, "", "the schema");
     if (this.isStrict) this.checkDefaults();
     return { root, defined: this.defined };
   }
 
-  private declare(json: Json | undefined, namespace: string): void {
-    if (Array.isArray(json)) for (const each of json) this.declare(each, namespace);
+  private declareTypes(json: Json | undefined, namespace: string): void {
+    if (Array.isArray(json)) for (const each of json) this.declareTypes(each, namespace);
     if (!(json instanceof Map)) return;
     const kind = json.get("type");
     if (!NAMED_KINDS.includes(kind)) {
-      this.declare(kind === "array" ? json.get("items") : kind === "map" ? json.get("values") : kind, namespace);
+      this.declareTypes(kind === "array" ? json.get("items") : kind === "map" ? json.get("values") : kind, namespace);
       return;
     }
     const type = this.readNamed(json, namespace);
@@ -63,7 +63,7 @@ class AvroParser {
     this.definitions.set(json, type);
     this.defined.add(type);
     if (type.kind === "record")
-      for (const field of fieldsOf(json, type.name)) this.declare(field.get("type"), scopeOf(type.name));
+      for (const field of fieldsOf(json, type.name)) this.declareTypes(field.get("type"), scopeOf(type.name));
   }
 
   private readNamed(json: JsonObject, outer: string): NamedType {

@@ -190,9 +190,10 @@ class ShapeReader {
     else if (type !== undefined) yield this.readAs(type, node);
     else for (const [kind, keys] of IMPLYING) if (keys.some((key) => node.has(key))) yield this.readAs(kind, node);
     if (!EVALUATING.some((key) => node.has(key))) return;
-    for (const of of ["object", "array"] as const) {
-      const rest = this.readLater(node, UNEVALUATED[of]);
-      if (rest !== ANYTHING) yield { kind: "unevaluated", of, rest, evaluation: this.readEvaluation(node, of, false) };
+    for (const kind of ["object", "array"] as const) {
+      const rest = this.readLater(node, UNEVALUATED[kind]);
+      if (rest !== ANYTHING)
+        yield { kind: "unevaluated", of: kind, rest, evaluation: this.readEvaluation(node, kind, false) };
     }
   }
 
