@@ -126,7 +126,7 @@ jobs:
         with:
           merge-multiple: true
       - run: sha256sum -- * > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md. All checks have passed on this commit: $LOGS" ./*
+      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag --notes "See CHANGELOG.md. All checks have passed on this commit, see $LOGS" ./*
         env:
           LOGS: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
           GH_TOKEN: ${{ github.token }}
