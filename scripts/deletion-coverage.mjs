@@ -17,11 +17,11 @@ const STORIES =
   /test.sim.(deletion.|compaction|directory-moves|full-disk|journal|metadata-repair|tiers|unclean-election)/;
 const CALLS = "announceDeletion|remove(File|Folder|FolderLater|Segments|State|Leftovers|Objects)|discardSegments";
 /**
- * Calls that delete or truncate, and each reason that is passed to one. Declarations end with a brace, and `workOn`
- * only labels an error.
+ * Calls that delete or truncate, and each reason that is passed to one. A method's declaration ends with a brace, and
+ * `workOn` only labels an error.
  */
 const DELETING = [
-  `\\b(${CALLS})\\((?!.*\\) \\{$)`,
+  `(?<!function\\*? )\\b(${CALLS})\\((?!.*\\) +\\{$)`,
   "(file|\\))\\.truncate\\(",
   `(?<=(?<!workOn\\([\\w.]+), |\\? |(?<!kind): )"(${Object.keys(DELETION_RULES).join("|")})"(?=[ );,])`,
   '(?<=kind: )"(below the log start offset|\\w+ and replaced|topic deleted|deletion resumed|outdated|superseded)"',
