@@ -16,9 +16,10 @@ export interface Compression {
   compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array;
   /**
    * Reverses `compress`. Throws CompressionError if the data is corrupt, would exceed `maxBytes`,
-   * or needs more memory than is available.
+   * or needs more memory than is available. If `isStrict`, it also throws for framing that Apache
+   * Kafka's decoders reject. That is only for new batches, because stored ones must stay readable.
    */
-  decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array;
+  decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number, isStrict?: boolean): Uint8Array;
 }
 
 export class CompressionError extends Error {

@@ -7,10 +7,11 @@ import {
   zstdFrameBytes,
 } from "../../core/protocol/records/content-size.ts";
 import { compressLz4, decompressLoneBlock, decompressLz4 } from "./lz4.ts";
+import { checkLz4Framing } from "./lz4-framing.ts";
 import { isOutOfMemory, requireMemory } from "./out-of-memory.ts";
 import { compressSnappy, decompressSnappy } from "./snappy.ts";
 import { zlibOptions } from "./zlib-options.ts";
-import { areFramesFinished } from "./zstd-frames.ts";
+import { checkZstdFrames } from "./zstd-frames.ts";
 
 /**
  * Types of the native modules. If a module is missing, a plain JavaScript implementation is used.
@@ -68,7 +69,7 @@ export class NodeCompression implements Compression {
     return toPlainBytes(compressZstd(bytes, level));
   }
 
-  decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
+  decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number, isStrict = false): Uint8Array {
     const stated = declaredSize(codec, bytes, maxBytes);
     if (stated > maxBytes) throw CompressionError.tooLarge(maxBytes);
     let output: Uint8Array;
@@ -84,6 +85,9 @@ export class NodeCompression implements Compression {
       throw new CompressionError((error as Error).message);
     }
     if (output.length > maxBytes) throw CompressionError.tooLarge(maxBytes);
+    if (codec === 3 && isStrict) checkLz4Framing(bytes, output, this.lz4 !== null);
+    // Deno returns what it has decoded of a truncated frame, so stored frames are checked too.
+    if (codec === 4) checkZstdFrames(bytes, isStrict);
     return toPlainBytes(output);
   }
 
@@ -106,10 +110,7 @@ function compressZstd(bytes: Uint8Array, level?: number): Uint8Array {
 }
 
 function decompressZstd(bytes: Uint8Array, maxBytes: number): Uint8Array {
-  const output = process.getBuiltinModule("node:zlib").zstdDecompressSync(bytes, zlibOptions(4, bytes, maxBytes));
-  // Deno returns what it has decoded of a truncated frame, but consumers would fail at such a batch.
-  if (!areFramesFinished(bytes)) throw new Error("unexpected end of file");
-  return output;
+  return process.getBuiltinModule("node:zlib").zstdDecompressSync(bytes, zlibOptions(4, bytes, maxBytes));
 }
 
 function loadOptional<M>(name: string): M | null {

@@ -2,25 +2,25 @@ import { CompressionError } from "../../core/ports/index.ts";
 import { findLongestMatches, findMatches, OutputBuffer } from "./lz77.ts";
 import { xxHash32 } from "./xx-hash-32.ts";
 
-const MAGIC = 0x184d2204;
+export const MAGIC = 0x184d2204;
 const VERSION = 0x40;
 const VERSION_MASK = 0xc0;
-const INDEPENDENT_BLOCKS = 0x20;
-const BLOCK_CHECKSUMS = 0x10;
-const CONTENT_BYTES = 0x08;
-const CONTENT_CHECKSUM = 0x04;
+export const INDEPENDENT_BLOCKS = 0x20;
+export const BLOCK_CHECKSUMS = 0x10;
+export const CONTENT_BYTES = 0x08;
+export const CONTENT_CHECKSUM = 0x04;
 const DICTIONARY = 0x01;
 /** Bit in a block's size field that marks the block as uncompressed. */
-const STORED = 0x80000000;
+export const STORED = 0x80000000;
 /** Block size for size code 4, in bytes. Kafka's clients use the same size. */
 const BLOCK_BYTES = 65_536;
-const BLOCK_CODE = 4;
-const MIN_MATCH_BYTES = 4;
+export const BLOCK_CODE = 4;
+export const MIN_MATCH_BYTES = 4;
 /**
  * Maximum length that fits in one nibble of a token. Longer lengths continue in the bytes after the
  * token.
  */
-const MAX_NIBBLE = 15;
+export const MAX_NIBBLE = 15;
 
 /**
  * Maximum number of earlier positions to compare, even at the highest level, because compression

@@ -10,8 +10,8 @@ const MIN_MATCH_BYTES = 4;
  * In lz4, the last match of a block must start at least this many bytes before the end of the
  * block, and the last five bytes must be literals.
  */
-const MATCH_MARGIN = 12;
-const LITERAL_TAIL = 5;
+export const MATCH_MARGIN = 12;
+export const LITERAL_TAIL = 5;
 const HASH_BITS = 14;
 /** After 2^5 misses, the search takes longer steps to skip incompressible data quickly. */
 const MISSES_PER_STEP_BITS = 5;

@@ -4,7 +4,7 @@ import { constants, zstdCompressSync } from "node:zlib";
 import { SeededRandom } from "../../core/base/random.ts";
 import { CompressionError } from "../../core/ports/index.ts";
 import { NodeCompression } from "./compression.ts";
-import { areFramesFinished } from "./zstd-frames.ts";
+import { checkZstdFrames } from "./zstd-frames.ts";
 
 const ZSTD = 4;
 const SKIPPABLE = Uint8Array.of(0x53, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 7, 7);
@@ -34,7 +34,7 @@ test("several frames that omit their size are decompressed, up to the limit", ()
 
 test("a frame that is cut off anywhere is recognized as unfinished", () => {
   const frame = streamed(sample(300_000));
-  assert.ok(areFramesFinished(frame));
+  checkZstdFrames(frame, false);
   for (let length = 0; length < frame.length; length++)
-    assert.ok(!areFramesFinished(frame.subarray(0, length)), `${length} bytes`);
+    assert.throws(() => checkZstdFrames(frame.subarray(0, length), false), CompressionError, `${length} bytes`);
 });

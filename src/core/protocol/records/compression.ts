@@ -10,7 +10,10 @@ export const DECOMPRESSED_MAX_CONFIG = "holdfast.decompressed.batch.max.bytes";
  */
 export const MAX_DECOMPRESSED_BYTES = 268435456;
 
-/** Decompresses a batch's records in `bytes[at, end)`. Throws CompressionError on failure. */
+/**
+ * Decompresses a batch's records in `bytes[at, end)`. Throws CompressionError on failure, or if
+ * `isStrict` and Apache Kafka would reject the framing.
+ */
 export function decompressRecords(
   compression: Compression,
   codec: number,
@@ -18,13 +21,14 @@ export function decompressRecords(
   at: number,
   end: number,
   limit: number = MAX_DECOMPRESSED_BYTES,
+  isStrict = false,
 ): Uint8Array {
   if (codec < 1 || codec > 4) throw new CompressionError(`unknown codec ${codec}`);
   const id = codec as CodecId;
   if (!compression.supports(id)) throw new CompressionError(`${CODEC_NAMES[id]} is not available in this build`);
   const input = bytes.subarray(at, end);
-  if (id === 2 && hasJavaFraming(input)) return decompressJavaSnappy(compression, input, limit);
-  return compression.decompress(id, input, limit);
+  if (id === 2 && hasJavaFraming(input)) return decompressJavaSnappy(compression, input, limit, isStrict);
+  return compression.decompress(id, input, limit, isStrict);
 }
 
 /**
@@ -54,7 +58,12 @@ export function hasJavaFraming(bytes: Uint8Array): boolean {
   return true;
 }
 
-function decompressJavaSnappy(compression: Compression, bytes: Uint8Array, limit: number): Uint8Array {
+function decompressJavaSnappy(
+  compression: Compression,
+  bytes: Uint8Array,
+  limit: number,
+  isStrict: boolean,
+): Uint8Array {
   const chunks: Uint8Array[] = [];
   let total = 0;
   let at = 16;
@@ -63,6 +72,9 @@ function decompressJavaSnappy(compression: Compression, bytes: Uint8Array, limit
     const length = readInt32(bytes, at);
     at += 4;
     if (length === HEADER_READ_AS_LENGTH) {
+      // snappy-java checks the version of every header but the first.
+      if (isStrict && !(hasJavaFraming(bytes.subarray(at - 4)) && readInt32(bytes, at + 4) >= 1))
+        throw new CompressionError("a snappy stream has an invalid header");
       // If several streams are concatenated, each has its own header. Skip the rest of that header.
       at += 12;
       continue;

@@ -48,6 +48,7 @@ export class RecordCursor {
 
   private readonly compression: Compression;
   private readonly maxDecompressedBytes: number;
+  private readonly isStrict: boolean;
   private position = 0;
   private limit = 0;
   private count = 0;
@@ -58,7 +59,9 @@ export class RecordCursor {
   private batchAt = 0;
   private logAppendTime = -1;
 
-  constructor(compression: Compression, maxDecompressedBytes: number = MAX_DECOMPRESSED_BYTES) {
+  /** If `isStrict`, compressed records that Apache Kafka could not read are a flaw. */
+  constructor(compression: Compression, maxDecompressedBytes: number = MAX_DECOMPRESSED_BYTES, isStrict = false) {
+    this.isStrict = isStrict;
     this.compression = compression;
     this.maxDecompressedBytes = maxDecompressedBytes;
   }
@@ -100,6 +103,7 @@ export class RecordCursor {
         at + BATCH_HEADER_BYTES,
         end,
         this.maxDecompressedBytes,
+        this.isStrict,
       );
     } catch (error) {
       if (!(error instanceof CompressionError)) throw error;

@@ -16,7 +16,10 @@ import {
   LOG_OVERHEAD_BYTES,
   lastOffsetDelta,
   MAGIC_AT,
+  maxTimestamp,
+  NO_PRODUCER_EPOCH,
   NO_TIMESTAMP,
+  producerEpoch,
   producerId,
   recordCount,
   setBaseOffset,
@@ -70,7 +73,8 @@ const MAX_RECORD_ERRORS = 1000;
  * There must be exactly one valid batch with magic 2. Its timestamps must be in the allowed range,
  * and its records must have keys if the topic is compacted. The offset, leader epoch and timestamp
  * are then written in place. The batch is rebuilt only if the topic requires another codec or the
- * client's offset deltas are wrong. The validator's fields hold the result until the next call.
+ * offset deltas of an uncompressed batch are wrong. The validator's fields hold the result until the
+ * next call.
  */
 export class BatchValidator {
   /** Error code from the validation. If it is 0, `bytes` is the batch to append. */
@@ -92,7 +96,7 @@ export class BatchValidator {
   constructor(ports: { digest: Digest; compression: Compression }, maxDecompressedBytes?: number) {
     this.digest = ports.digest;
     this.compression = ports.compression;
-    this.cursor = new RecordCursor(ports.compression, maxDecompressedBytes);
+    this.cursor = new RecordCursor(ports.compression, maxDecompressedBytes, true);
   }
 
   /**
@@ -119,8 +123,10 @@ export class BatchValidator {
     const sourceCodec = codecOf(this.bytes, 0);
     const wanted = TARGET_CODEC[rules.compressionType];
     const targetCodec = wanted < 0 || isControl(this.bytes, 0) ? sourceCodec : wanted;
-    const hasSequentialOffsets = this.checkRecords(rules, now, skippedMs);
+    const hasSequentialOffsets = this.checkRecords(rules, now, skippedMs, sourceCodec !== targetCodec);
     if (this.error !== 0) return false;
+    if (!hasSequentialOffsets && sourceCodec !== 0 && sourceCodec === targetCodec)
+      return this.fail(ErrorCode.INVALID_RECORD, "The offset deltas of a compressed batch must be 0, 1, 2 and so on.");
     if (sourceCodec !== targetCodec || !hasSequentialOffsets) {
       if (!this.rebuild(targetCodec, rules, hasSequentialOffsets)) return false;
     }
@@ -218,6 +224,9 @@ export class BatchValidator {
       if (producerId(b, 0) !== -1 && baseSequence(b, 0) < 0) {
         return this.fail(ErrorCode.INVALID_RECORD, `The sequence number ${baseSequence(b, 0)} is invalid.`);
       }
+      if (producerId(b, 0) >= 0 && producerEpoch(b, 0) < NO_PRODUCER_EPOCH) {
+        return this.fail(ErrorCode.INVALID_PRODUCER_EPOCH, `The producer epoch ${producerEpoch(b, 0)} is invalid.`);
+      }
     } else if (count <= 0 || lastOffsetDelta(b, 0) + 1 !== count) {
       return this.fail(ErrorCode.INVALID_RECORD, "The batch's count of records does not match its offsets.");
     }
@@ -245,18 +254,20 @@ export class BatchValidator {
    * Checks each record and sets `maxTimestamp`. Returns whether the records' offset deltas are 0,
    * 1, 2, …
    */
-  private checkRecords(rules: ValidationRules, now: number, skippedMs: number): boolean {
+  private checkRecords(rules: ValidationRules, now: number, skippedMs: number, changesCodec: boolean): boolean {
     const cursor = this.cursor;
     const usesCreateTime = rules.messageTimestampType === "CreateTime";
     const batchHasLogAppendTime = isLogAppendTime(this.bytes, 0);
+    const lacksAppendTime = batchHasLogAppendTime && maxTimestamp(this.bytes, 0) === NO_TIMESTAMP;
     // A client may use real time or cluster time. Cluster time is behind if the cluster started
     // from an old snapshot.
     const latest = now - Math.min(skippedMs, 0) + limitOrInfinity(rules.messageTimestampAfterMaxMs);
     // Apache Kafka treats a timestamp as being in the future if its difference from the current
     // time overflows 64 bits.
     const lowest = Number.isFinite(latest) ? now - 2 ** 63 : Number.NEGATIVE_INFINITY;
+    // Apache Kafka cannot write a negative timestamp when it rebuilds a batch.
     const earliest = Math.max(
-      lowest,
+      changesCodec ? 0 : lowest,
       now - Math.max(skippedMs, 0) - limitOrInfinity(rules.messageTimestampBeforeMaxMs),
     );
     let errors: RecordError[] | null = null;
@@ -267,7 +278,7 @@ export class BatchValidator {
     const maxRecordBytes = varintSize(maxBodyBytes) + maxBodyBytes;
     cursor.reset(this.bytes, 0);
     while (cursor.next()) {
-      const timestamp = cursor.timestamp;
+      const timestamp = lacksAppendTime ? NO_TIMESTAMP : cursor.timestamp;
       let message: string | null = null;
       if (rules.compact && cursor.keyLength < 0) {
         message = "A compacted topic does not accept a record without a key.";
