@@ -96,8 +96,8 @@ const FULL_DISK: Fault = {
     // Apache Kafka keeps no reserve, and stops when a write fails.
     const hasReserve = bed.setup.engine === "holdfast";
     if (hasReserve) {
-      const { bavail, bsize } = statfsSync(broker.plan.dataDir);
-      appendFileSync(filler, Buffer.alloc(Math.max(0, bavail * bsize - NEARLY_FULL_BYTES)));
+      const { bavail, frsize } = statfsSync(broker.plan.dataDir);
+      appendFileSync(filler, Buffer.alloc(Math.max(0, bavail * frsize - NEARLY_FULL_BYTES)));
       // The broker must give up its partitions without exiting. No reserve helps against the rest of the filler.
       await untilOutOfSync(bed, victim);
       await bed.operator?.untilNoticed(NEARLY_FULL, [victim]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import {
+import fs, {
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -10,6 +10,7 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -103,6 +104,17 @@ test("the disk reports the total and usable space of a directory's file system",
   const space = disk.space(folder());
   assert.ok(space !== null && space.usableBytes > 0 && space.totalBytes >= space.usableBytes);
   assert.throws(() => disk.space(`${root}/missing`), DiskError);
+});
+
+test("space is counted in the file system's blocks, even if it prefers larger transfers", (t) => {
+  const sharedFolder = { type: 0, bsize: 2 ** 20, frsize: 4096, blocks: 1000, bavail: 10, files: 0, ffree: 0 };
+  const { mock } = t.mock.method(fs, "statfsSync", () => sharedFolder);
+  syncBuiltinESMExports();
+  t.after(() => {
+    mock.restore();
+    syncBuiltinESMExports();
+  });
+  assert.deepEqual(disk.space(root), { totalBytes: 4_096_000, usableBytes: 40_960 });
 });
 
 test("system errors become DiskErrors with code and path", async () => {

@@ -190,8 +190,10 @@ function isDirectory(directory: string, entry: fs.Dirent): boolean {
 /** The types of ext4, XFS and tmpfs on Linux. Other file systems may report 0 free inodes because they count none. */
 const COUNTS_INODES = [0xef53, 0x58465342, 0x01021994];
 
-function toDiskSpace({ type, bsize, blocks, bavail, files, ffree }: fs.StatsFs): DiskSpace {
-  const space = { totalBytes: blocks * bsize, usableBytes: bavail * bsize };
+function toDiskSpace({ type, bsize, frsize, blocks, bavail, files, ffree }: fs.StatsFs): DiskSpace {
+  // `bsize` is the preferred size of a transfer, which is 256 blocks on virtiofs. Other runtimes may lack `frsize`.
+  const blockBytes = frsize || bsize;
+  const space = { totalBytes: blocks * blockBytes, usableBytes: bavail * blockBytes };
   const hasLimit = ffree < files && (ffree > 0 || COUNTS_INODES.includes(type));
   return hasLimit ? { ...space, inodes: { total: files, free: ffree } } : space;
 }
