@@ -141,6 +141,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
         segment.nameDirty ||= !this.context.ports.disk.exists(segment.path);
       }
       segment.file.open(true).write(segment.writtenBytes, chunks, this);
+      if (this.log.journal !== null) segment.file.keepOpenUntilSync();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.onWriteFailed(error);
@@ -158,6 +159,8 @@ export class LogWriter implements TurnTask, DiskCompletion {
     const isJournaled =
       this.log.failure === null &&
       this.journal.offer(segment.writtenBytes, this.chunks, this.writingBytes, this.writingTruncations);
+    // A sync that began during the write has released the file.
+    if (isJournaled) segment.file.keepOpenUntilSync();
     this.chunks.length = 0;
     let end = -1;
     for (const entry of this.writing) {

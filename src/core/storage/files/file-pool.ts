@@ -12,6 +12,7 @@ export class PooledFile {
   file: DiskFile | null = null;
   newer: PooledFile | null = null;
   older: PooledFile | null = null;
+  isKeptOpen = false;
   private readonly pool: FilePool;
 
   constructor(pool: FilePool, path: string) {
@@ -36,6 +37,14 @@ export class PooledFile {
     this.pool.sync(new FileSync(this.pool, this, completion));
   }
 
+  /**
+   * Keeps the file open until its next sync, unless the process lacks descriptors. Linux may forget
+   * the write error of a closed file (decision 21).
+   */
+  keepOpenUntilSync(): void {
+    if (!this.isKeptOpen && this.file !== null) this.pool.keepOpen(this);
+  }
+
   close(): void {
     this.pool.close(this);
   }
@@ -54,6 +63,7 @@ class FileSync implements DiskCompletion {
 
   /** Starts the sync. Throws DiskError. */
   start(): void {
+    this.pool.release(this.pooled);
     this.pooled.open(false).sync(this);
   }
 
@@ -79,7 +89,8 @@ class FileSync implements DiskCompletion {
 
 /**
  * Limits the number of open files by closing the least recently used ones. The limit is the lower
- * of `max` and the disk's own limit.
+ * of `max` and the disk's own limit. Files that are kept open count only towards the disk's limit,
+ * take at most half of it, and are closed last.
  */
 export class FilePool {
   readonly disk: Disk;
@@ -87,6 +98,8 @@ export class FilePool {
   private count = 0;
   private newest: PooledFile | null = null;
   private oldest: PooledFile | null = null;
+  /** The files that are kept open, oldest first. They are not in the list from `oldest` to `newest`. */
+  private readonly kept = new Set<PooledFile>();
   private pendingSyncs = 0;
   private readonly waiting: FileSync[] = [];
 
@@ -107,7 +120,7 @@ export class FilePool {
   use(pooled: PooledFile, create: boolean): DiskFile {
     let file = pooled.file;
     if (file !== null) {
-      if (this.newest !== pooled) {
+      if (this.newest !== pooled && !pooled.isKeptOpen) {
         this.unlink(pooled);
         this.link(pooled);
       }
@@ -115,15 +128,34 @@ export class FilePool {
     }
     file = this.disk.open(pooled.path, create);
     pooled.file = file;
-    this.link(pooled);
     this.count++;
-    while (this.count > this.limit && this.oldest !== null && this.oldest !== pooled) this.close(this.oldest);
+    this.add(pooled);
     return file;
+  }
+
+  keepOpen(pooled: PooledFile): void {
+    if (this.kept.size >= this.disk.maxIdleFiles / 2) return;
+    this.unlink(pooled);
+    pooled.isKeptOpen = true;
+    this.kept.add(pooled);
+  }
+
+  /** Reverses `keepOpen`. */
+  release(pooled: PooledFile): void {
+    if (!this.kept.delete(pooled)) return;
+    pooled.isKeptOpen = false;
+    this.add(pooled);
+  }
+
+  /** Makes an open file the most recently used one, and closes others that exceed the limits. */
+  private add(pooled: PooledFile): void {
+    while ((this.count - this.kept.size > this.max || this.count > this.disk.maxIdleFiles) && this.closeOldest());
+    this.link(pooled);
   }
 
   /** Closes the least recently used file. Returns false if none is open. */
   private closeOldest(): boolean {
-    const { oldest } = this;
+    const oldest = this.oldest ?? this.kept.values().next().value ?? null;
     if (oldest !== null) this.close(oldest);
     return oldest !== null;
   }
@@ -157,7 +189,9 @@ export class FilePool {
 
   close(pooled: PooledFile): void {
     if (pooled.file === null) return;
-    this.unlink(pooled);
+    if (pooled.isKeptOpen) this.kept.delete(pooled);
+    else this.unlink(pooled);
+    pooled.isKeptOpen = false;
     this.count--;
     pooled.file.close();
     pooled.file = null;
