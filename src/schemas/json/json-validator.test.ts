@@ -39,6 +39,13 @@ test("unevaluatedProperties sees what its own schema evaluates, but not what a n
     assert.match(problem(schema, { a: 1 }, { base }), /^a is 1/);
 });
 
+test("a host name may have consecutive hyphens and a final dot", () => {
+  const isValid = (name: string): boolean => problem({ $schema: undefined, format: "hostname" }, name) === "";
+  for (const name of ["db--1.example.com", "xn--kln-sna.example", "example.com.", "a"]) assert.ok(isValid(name), name);
+  for (const name of ["", ".", "-a", "a--", "a..b", "a_b", "a".repeat(64), `${"a.".repeat(127)}a`])
+    assert.ok(!isValid(name), name);
+});
+
 test("keywords count in the form of any draft", () => {
   assert.match(problem({ $schema: undefined, minimum: 5, exclusiveMinimum: true }, 5), /^The value is 5/);
   assert.match(problem({ $schema: "http://json-schema.org/draft-04/schema#", exclusiveMinimum: 5 }, 5), /equal to 5/);

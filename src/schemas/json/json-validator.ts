@@ -14,10 +14,13 @@ const SCHEMA_KEYWORDS = [
 ];
 /** Matches the library's error for a reference to a schema that it does not have. */
 const UNRESOLVED = /^Unresolved \$ref "([^"]*)"/;
+const HOST_LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
+const MAX_HOST_CHARS = 253;
+const FORMATS = { hostname: isHostName };
 
 /** Checks values against a JSON Schema and its parts. */
 export class JsonValidator {
-  private readonly validator = new Validator(true, { defaultDraft: "2020-12", shortCircuit: false });
+  private readonly validator = new Validator(true, { defaultDraft: "2020-12", shortCircuit: false, formats: FORMATS });
   /** The address of each schema that was checked against, or that a reference points to. */
   private readonly addresses = new Map<Subschema, string>();
   /** The schemas that have an address, but are not converted yet. */
@@ -141,6 +144,12 @@ export class JsonValidator {
   ): Record<string, SchemaObject> {
     return Object.fromEntries(node.namedSchemas(keyword).map(([name, each]) => [rename(name), this.convert(each)]));
   }
+}
+
+/** Follows RFC 1123. The library also applies the rules of international names, which reject `db--1.example.com`. */
+function isHostName(text: string): boolean {
+  const name = text.replace(/\.$/, "");
+  return name.length <= MAX_HOST_CHARS && name.split(".").every((label) => HOST_LABEL.test(label));
 }
 
 function plainValue(json: Json): unknown {
