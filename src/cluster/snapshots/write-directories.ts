@@ -1,4 +1,4 @@
-import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MetadataFloors } from "../../core/metadata/restored-metadata.ts";
 import { adoptCopy } from "../../core/storage/directories/previous-run.ts";
@@ -27,7 +27,8 @@ export function writeDirectories(
       mkdirSync(dirname(target), { recursive: true });
       const descriptor = openSync(target, "w");
       try {
-        for (const piece of file.pieces()) writeSync(descriptor, piece);
+        // Unlike `writeSync`, this continues after a short write, so a full disk is an error.
+        for (const piece of file.pieces()) writeFileSync(descriptor, piece);
       } finally {
         closeSync(descriptor);
       }
