@@ -22,7 +22,7 @@ class Bench {
   private connection = 0;
   private due: { readonly atMs: number; readonly task: TimerTask } | null = null;
 
-  newWatch(): GroupWatch {
+  newWatch(groupIds: readonly string[] = ["billing"]): GroupWatch {
     const schedule = (delayMs: number, task: TimerTask): Timer => {
       this.due = { atMs: this.ms + delayMs, task };
       return { cancel: () => undefined };
@@ -31,7 +31,7 @@ class Bench {
       clock: { monotonicMs: () => this.ms, wallMs: () => this.ms },
       timers: { schedule },
     };
-    const shards = [{ groups: new Map([["billing", null]]) }];
+    const shards = [{ groups: new Map(groupIds.map((id) => [id, null])) }];
     const groups = {
       shards: () => shards,
       find: () => ({
@@ -174,6 +174,16 @@ test("a new coordinator reports a group that has died for the rest of its hour, 
   assert.deepEqual(bench.causes, ["no-members"]);
   bench.pass(2 * MINUTE, 0);
   assert.deepEqual(bench.causes, []);
+});
+
+test("a new coordinator spreads its search for dead groups over several turns, and finds them all", () => {
+  const bench = running();
+  bench.pass(10, 0);
+  bench.leave().pass(30 * MINUTE, 0);
+  bench.watch = bench.newWatch(Array.from({ length: 3000 }, (_, at) => `job-${at}`));
+  assert.ok(bench.watch.verdicts().length <= 1000);
+  bench.pass(1, 0);
+  assert.equal(bench.watch.verdicts().length, 3000);
 });
 
 test("a new coordinator reports neither a job that has committed as it left, nor a group that has run since", () => {

@@ -13,6 +13,9 @@ const ROUND_MS = 2_000;
 /** A round pauses after this much of `MAX_WATCHED`, so that it takes neither long turns nor much of a core. */
 const SLICE = 500;
 const SLICE_PAUSE_MS = 250;
+/** The search for dead groups pauses after this many groups. */
+const SEARCH_SLICE = 500;
+const SEARCH_PAUSE_MS = 10;
 const LONG_STALL_MS = 5_000;
 /** Time without a request after which a group gives way to running ones. */
 const SILENT_MS = 60_000;
@@ -91,6 +94,9 @@ export class GroupWatch implements TimerTask {
   /** The groups that may have died under another coordinator, each with its share of `capacity`. */
   private readonly inherited = new Map<string, number>();
   private readonly searchedShards = new WeakSet<object>();
+  /** The search that `searchTimer` will continue; null if none is in progress. */
+  private search: Iterator<void> | null = null;
+  private searchTimer: Timer | null = null;
   private size = 0;
   private fullMs: number = Number.NEGATIVE_INFINITY;
   private round: { readonly beganMs: number; readonly groups: Iterator<WatchedGroup> } | null = null;
@@ -116,6 +122,7 @@ export class GroupWatch implements TimerTask {
   stop(): void {
     this.isStopped = true;
     this.timer?.cancel();
+    this.searchTimer?.cancel();
   }
 
   /** Called before any request is handled. */
@@ -158,7 +165,7 @@ export class GroupWatch implements TimerTask {
   /** Returns the verdicts on the groups that are in trouble. */
   verdicts(): (GroupVerdict & { readonly groupId: string })[] {
     const found = [];
-    this.searchNewShards();
+    if (this.search === null) this.continueSearch();
     for (const [groupId, { history, size }] of this.groups) {
       const verdicts = judgeGroup(history, this.eventMs);
       for (const verdict of verdicts) found.push({ groupId, ...verdict });
@@ -205,13 +212,21 @@ export class GroupWatch implements TimerTask {
     return Math.round(monotonicMs - this.stalledMs);
   }
 
+  private continueSearch(): void {
+    this.search ??= this.searchNewShards();
+    if (this.isStopped || this.search.next().done) this.search = null;
+    else this.searchTimer = this.ports.timers.schedule(SEARCH_PAUSE_MS, { onTimer: () => this.continueSearch() });
+  }
+
   /** A dead group sends no request that would begin its watch, so each shard is searched once after its load. */
-  private searchNewShards(): void {
+  private *searchNewShards(): Generator<void> {
+    let searched = 0;
     for (const shard of this.sources.groups.shards()) {
       if (shard === null || this.searchedShards.has(shard)) continue;
       this.searchedShards.add(shard);
       let room = [...this.inherited.values()].reduce((rest, size) => rest - size, this.capacity - this.size);
       for (const groupId of shard.groups.keys()) {
+        if (++searched % SEARCH_SLICE === 0) yield;
         const partitions = this.presumedVerdictOn(groupId)?.partitions.length;
         if (partitions === undefined || partitions + 2 > room) continue;
         this.inherited.set(groupId, partitions + 2);
