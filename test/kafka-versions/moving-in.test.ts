@@ -33,11 +33,11 @@ async function openShop(context: TestContext, release: Release, size: number): P
 }
 
 async function finish(deployment: Deployment): Promise<void> {
-  await follow(deployment, blocksOf("Turn on the undo")[0]);
   await eventually("fsync and the undo are on", async () => {
     assert.equal(JSON.parse(await deployment.run("status --json")).ackAfter, "fsync");
     assert.match(await deployment.run("undo --json"), /86400000/);
   });
+  await follow(deployment, blocksOf("After the move")[0]);
 }
 
 async function moveContainer(context: TestContext, release: Release): Promise<void> {

@@ -81,6 +81,11 @@ test("altering a broker config requires a suitable update mode and a valid value
     rejectionReason(broker, "1", { "holdfast.ack.after": "fsync" })!,
     /only be updated for the whole cluster/,
   );
+  assert.equal(rejectionReason(broker, "", { "holdfast.undo.window.ms": "0" }), null);
+  assert.match(
+    rejectionReason(broker, "1", { "holdfast.undo.window.ms": "0" })!,
+    /only be updated for the whole cluster/,
+  );
   assert.match(rejectionReason(broker, "1", { "node.id": "2" })!, /Cannot update these configs dynamically.*node\.id/);
   assert.match(
     rejectionReason(broker, "1", { "log.retention.ms": "long" })!,

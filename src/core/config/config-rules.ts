@@ -62,7 +62,7 @@ const ACCEPTED_CLASSES: ReadonlyMap<string, RegExp> = new Map([
 ]);
 const MIB = 1048576;
 /** Configs that must have the same value on all brokers. */
-const WHOLE_CLUSTER_ONLY = new Set(["holdfast.ack.after"]);
+const WHOLE_CLUSTER_ONLY = new Set(["holdfast.ack.after", "holdfast.undo.window.ms"]);
 const MATCH_NAMES = [
   "client_instance_id",
   "client_id",

@@ -6,6 +6,11 @@ import type { ConfigValues, NodeConfig } from "./node-config.ts";
 const REPLICATION_FACTOR = "default.replication.factor";
 const MIN_ISR = "min.insync.replicas";
 const MAX_REPLICATION_FACTOR = 3;
+/** The defaults of a node whose data is temporary. */
+const TEMPORARY_DEFAULTS = new Map([
+  ["holdfast.ack.after", "write"],
+  ["holdfast.undo.window.ms", "0"],
+]);
 
 /**
  * Returns the replication factor of a new topic that does not specify one:
@@ -26,12 +31,13 @@ function defaultMinInsyncReplicas(replicationFactor: number | null): number {
 }
 
 /**
- * Returns a broker config's default as a string, or null if there is none. The defaults for
- * `min.insync.replicas` and `holdfast.ack.after` depend on another config, and the sizes of buffers on the memory limit.
+ * Returns a broker config's default as a string, or null if there is none. Some defaults depend on another config, and
+ * the sizes of buffers on the memory limit.
  */
 export function defaultText(definition: ConfigDefinition, config: ConfigValues | NodeConfig): string | null {
   if (definition.name === MIN_ISR) return String(defaultMinInsyncReplicas(config.optionalNumber(REPLICATION_FACTOR)));
-  if (definition.name === "holdfast.ack.after" && !config.boolean("holdfast.sync")) return "write";
+  const ifTemporary = TEMPORARY_DEFAULTS.get(definition.name);
+  if (ifTemporary !== undefined && !config.boolean("holdfast.sync")) return ifTemporary;
   const bytes = "memory" in config ? budgetedDefault(definition.name, config.memory) : null;
   return bytes === null ? definition.defaultValue : String(bytes);
 }

@@ -220,9 +220,9 @@ export const brokerNode = [
   ),
   long(
     "holdfast.undo.window.ms",
-    0,
+    86400000,
     "medium",
-    "How long brokers keep what a request destroys, for `holdfast undo`. 0 turns that off. The value applies to the whole cluster, and is saved in the metadata log at the first start. If it is not set, a new cluster gets one day, unless `holdfast.sync` is false.",
+    "How long brokers keep what a request destroys, for `holdfast undo`. 0 turns that off. The value applies to the whole cluster, and is saved in the metadata log at the first start. Without a saved value, each node uses its own. The default is 0 if `holdfast.sync` is false.",
     { min: 0, updateMode: "cluster-wide" },
   ),
   int(
