@@ -31,6 +31,9 @@ import { rollLog } from "./segment-lifecycle.ts";
  */
 export type AppendOrigin = "client" | "coordinator" | "raft";
 
+/** What batches are to the log that stores them. History may have been appended to its leader at any time. */
+type Arrival = "appended" | "restored" | "replicated" | "history";
+
 /** Implements `Log.appendAsLeader`. */
 export function appendAsLeader(
   log: Log,
@@ -82,7 +85,7 @@ export function appendAsLeader(
   result.firstOffset = log.appendEndOffset;
   result.logAppendTime = validator.logAppendTime;
   result.recordCount = validator.recordCount;
-  store(log, batch, validator.maxTimestamp, now, true);
+  store(log, batch, validator.maxTimestamp, now, "appended");
   return result;
 }
 
@@ -103,7 +106,7 @@ function appendPrepared(log: Log, records: Uint8Array, leaderEpoch: number): App
     result.recordCount += recordCount(records, at);
   }
   result.firstOffset = log.appendEndOffset;
-  store(log, records, newestTimestamp, log.context.ports.clock.wallMs(), true);
+  store(log, records, newestTimestamp, log.context.ports.clock.wallMs(), "appended");
   return result;
 }
 
@@ -112,11 +115,11 @@ export function appendRestored(log: Log, records: Uint8Array, leaderEpoch: numbe
   for (let at = 0; at < records.length; at += batchBytes(records, at))
     setPartitionLeaderEpoch(records, at, leaderEpoch);
   log.producers.trimExpired(log.context);
-  return appendAsFollower(log, records, leaderEpoch, true);
+  return appendAsFollower(log, records, leaderEpoch, "restored");
 }
 
 /** Implements `Log.appendAsFollower`. */
-export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: number, asLeader = false): AppendResult {
+export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: number, arrival: Arrival): AppendResult {
   const result = log.appendResult;
   result.reset(log.logStartOffset);
   if (log.failure !== null) return result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory is offline.");
@@ -150,7 +153,7 @@ export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: num
     at === records.length ? records : records.subarray(0, at),
     newestTimestamp,
     log.context.ports.clock.wallMs(),
-    asLeader,
+    arrival,
   );
   return result;
 }
@@ -160,16 +163,17 @@ export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: num
  * final. If it fails halfway, the log's memory, indexes and producer state are
  * inconsistent, so the node must stop.
  */
-function store(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number, asLeader: boolean): void {
+function store(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number, arrival: Arrival): void {
   try {
-    storeBatches(log, records, newestTimestamp, nowMs, asLeader);
+    storeBatches(log, records, newestTimestamp, nowMs, arrival);
   } catch (error) {
     throw error instanceof DiskError ? error : fatal(error, workOn(log, "append", baseOffset(records, 0)));
   }
 }
 
-function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number, asLeader: boolean): void {
+function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number, arrival: Arrival): void {
   const { context, config } = log;
+  const appendedMs = arrival === "appended" || arrival === "replicated" ? nowMs : -1;
   if (!log.hasDirectory) context.newFolders.add(log);
   const first = baseOffset(records, 0);
   let segment = log.activeSegment;
@@ -189,7 +193,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
     next = lastOffset(records, at) + 1;
     segment.append(records, at, config);
     if (producerId(records, at) >= 0) {
-      const completed = log.producers.update(records, at, context.cursor);
+      const completed = log.producers.update(records, at, context.cursor, appendedMs);
       if (completed?.isAborted) {
         segment.transactionIndex.append(
           completed.producerId,
@@ -207,7 +211,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   log.reserve.onAdded(records.length);
   log.snapshots.onAppended(records.length);
   if (!log.flushAfterWrite) context.hasUnflushedAppends = true;
-  observer?.onAppend?.(log, entry.bytes, asLeader);
+  observer?.onAppend?.(log, entry.bytes, arrival === "appended" || arrival === "restored");
   log.writer.add(entry);
   const result = log.appendResult;
   result.lastOffset = end - 1;

@@ -308,10 +308,10 @@ export class Log implements LocalLog {
    * at the end, and batches with a later epoch than `leaderEpoch`. Fails with OFFSET_OUT_OF_RANGE
    * if the first batch starts below the end of the log (`firstOffset` is then the offset of that
    * batch), and with CORRUPT_MESSAGE if the CRC of a batch is wrong. In both cases, nothing is
-   * appended.
+   * appended. `isHistory` means that the leader may have had the batches for a long time.
    */
-  appendAsFollower(records: Uint8Array, leaderEpoch = 2147483647): AppendResult {
-    return appendAsFollower(this, records, leaderEpoch);
+  appendAsFollower(records: Uint8Array, leaderEpoch = 2147483647, isHistory = false): AppendResult {
+    return appendAsFollower(this, records, leaderEpoch, isHistory ? "history" : "replicated");
   }
 
   /** Appends whole batches of another log as the leader. They keep their offsets, and get `leaderEpoch`. */

@@ -194,7 +194,7 @@ test("a retry is acknowledged only once its original is committed, and with its 
   }
 });
 
-test("known limit: a retry is appended again if its timestamp is older than producer.id.expiration.ms", () => {
+test("a retry is recognized even if its timestamp is older than producer.id.expiration.ms", () => {
   const cluster = coordinatedCluster({ "producer.id.expiration.check.interval.ms": "1000" });
   cluster.createTopic("t", [1, 2, 3]);
   cluster.until(() => cluster.log().context.isClockTrusted, 5000, "the leader lets producers expire");
@@ -205,7 +205,7 @@ test("known limit: a retry is appended again if its timestamp is older than prod
     }
     cluster.run(1100);
   }
-  assert.deepEqual(valuesOf(cluster.readCommitted()), ["23 h", "25 h", "25 h"]);
+  assert.deepEqual(valuesOf(cluster.readCommitted()), ["23 h", "25 h"]);
 });
 
 test("a fetch session skips no record, whatever its size limits leave out (Jepsen: Bufstream)", () => {

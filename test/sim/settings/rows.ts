@@ -241,6 +241,7 @@ const BROKER_ROWS: readonly Omit<Row, "scope">[] = [
   {
     name: "producer.id.expiration.ms",
     value: 7 * DAY_MS,
+    otherValue: "1",
     prepare: (scene) => {
       // A log drops expired producers during a load only if it has hundreds, and a newer record.
       for (let producerId = 0; producerId < 210; producerId++) {

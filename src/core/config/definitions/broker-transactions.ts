@@ -62,10 +62,16 @@ export const brokerTransactions = [
       { min: 1 },
     ),
   ),
-  int("producer.id.expiration.ms", 86400000, "low", "How long a partition remembers an inactive producer id.", {
-    min: 1,
-    updateMode: "cluster-wide",
-  }),
+  int(
+    "producer.id.expiration.ms",
+    86400000,
+    "low",
+    "How long a partition remembers a producer after its last append.",
+    {
+      min: 1,
+      updateMode: "cluster-wide",
+    },
+  ),
   int("producer.id.expiration.check.interval.ms", 600000, "low", "How often producer ids are checked for expiry.", {
     min: 1,
     isInternal: true,

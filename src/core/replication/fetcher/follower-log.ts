@@ -42,16 +42,17 @@ export function truncateDamage(partition: Partition, log: Log): boolean {
 /** Appends the records that the leader sent for `nextFetchOffset`. Returns an ErrorCode. */
 export function appendFetchedRecords(partition: Partition, log: Log, records: Uint8Array): number {
   assert(!partition.isLeader, "a leader must not append another replica's records");
-  let result = log.appendAsFollower(records, partition.leaderEpoch);
+  const isHistory = partition.isRestoring || !partition.isr.includes(partition.manager.nodeId);
+  let result = log.appendAsFollower(records, partition.leaderEpoch, isHistory);
   if (result.error === ErrorCode.OFFSET_OUT_OF_RANGE && log.appendEndOffset === log.logStartOffset) {
     // The leader's log starts in the middle of a batch. Because this log is empty, it can store the
     // whole batch and then start at the same offset.
     const start = log.logStartOffset;
     log.truncateFullyAndStartAt(result.firstOffset, "leader-start");
-    result = log.appendAsFollower(records, partition.leaderEpoch);
+    result = log.appendAsFollower(records, partition.leaderEpoch, isHistory);
     if (result.error === ErrorCode.NONE && start <= log.appendEndOffset) log.advanceStart(start, "leader-start");
   }
-  if (!partition.isr.includes(partition.manager.nodeId)) log.producers.trimExpired(log.context);
+  if (isHistory) log.producers.trimExpired(log.context);
   return result.error;
 }
 

@@ -169,7 +169,7 @@ const FILES = {
     place: "log",
     shape: "constant",
     exists: "always",
-    holds: "the producers' latest batches, next to a `.snapshot`",
+    holds: "the producers' latest batches and append times, next to a `.snapshot`",
     absent: "the snapshot counts alone",
     damaged: "the state is rebuilt from the records",
   },

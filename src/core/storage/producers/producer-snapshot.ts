@@ -4,6 +4,8 @@ import { ProducerEntry, type ProducerState } from "./producer-state.ts";
 
 const ENTRY_BYTES = 46;
 const HEADER_BYTES = 10;
+/** Size of a producer's id and batch count in a `.producers` file. */
+const WINDOW_HEADER_BYTES = 9;
 
 /**
  * Encodes a `.snapshot` file. Format: int16 version 1, uint32 CRC-32C of the rest, int32 count,
@@ -63,6 +65,9 @@ export function decodeProducerSnapshot(digest: Digest, bytes: Uint8Array): Produ
  * has an int64 id and an int8 batch count. Each batch has an int32 last sequence, int64 last
  * offset, int32 offset delta and int64 timestamp. An int32 `owner` at the end tells the file from
  * another log's; earlier releases did not write it. Apache Kafka ignores the file.
+ *
+ * If the time of a producer's last append is known, another entry follows the producer's, with
+ * the negated time as its id and no batches. Earlier releases skip it as an unknown producer.
  */
 export function encodeProducerWindows(
   digest: Digest,
@@ -71,7 +76,8 @@ export function encodeProducerWindows(
   owner: number,
 ): Uint8Array {
   let size = 26;
-  for (const entry of state.producers()) size += 9 + entry.batches.length * 24;
+  for (const entry of state.producers())
+    size += WINDOW_HEADER_BYTES * (entry.appendedMs > 0 ? 2 : 1) + entry.batches.length * 24;
   const bytes = new Uint8Array(size);
   writeInt16(bytes, 0, 1);
   writeInt64(bytes, 6, state.endOffset);
@@ -81,13 +87,17 @@ export function encodeProducerWindows(
   for (const entry of state.producers()) {
     writeInt64(bytes, at, entry.producerId);
     bytes[at + 8] = entry.batches.length;
-    at += 9;
+    at += WINDOW_HEADER_BYTES;
     for (const batch of entry.batches) {
       writeInt32(bytes, at, batch.lastSequence);
       writeInt64(bytes, at + 4, batch.lastOffset);
       writeInt32(bytes, at + 12, batch.offsetDelta);
       writeInt64(bytes, at + 16, batch.timestamp);
       at += 24;
+    }
+    if (entry.appendedMs > 0) {
+      writeInt64(bytes, at, -Math.ceil(entry.appendedMs));
+      at += WINDOW_HEADER_BYTES;
     }
   }
   writeInt32(bytes, at, owner);
@@ -96,7 +106,7 @@ export function encodeProducerWindows(
 }
 
 /**
- * Adds the older batches from a `.producers` file to the entries of the snapshot at `offset`. If
+ * Adds the older batches and the append times from a `.producers` file to the entries of the snapshot at `offset`. If
  * the file does not belong to this snapshot, returns false and changes nothing.
  */
 export function applyProducerWindows(
@@ -112,10 +122,13 @@ export function applyProducerWindows(
   if (readInt64(bytes, 6) !== offset || readInt32(bytes, 14) !== readInt32(snapshot, 2)) return false;
   const byId = new Map(entries.map((entry) => [entry.producerId, entry]));
   let at = 22;
-  while (at + 9 <= bytes.length) {
-    const entry = byId.get(readInt64(bytes, at));
+  let entry: ProducerEntry | undefined;
+  while (at + WINDOW_HEADER_BYTES <= bytes.length) {
+    const id = readInt64(bytes, at);
     const count = bytes[at + 8];
-    at += 9;
+    at += WINDOW_HEADER_BYTES;
+    if (id < 0 && entry !== undefined) entry.appendedMs = -id;
+    entry = byId.get(id);
     if (entry !== undefined && count > 0) entry.batches.length = 0;
     for (let i = 0; i < count; i++, at += 24) {
       entry?.batches.push({

@@ -176,7 +176,8 @@ test("idle producers expire unless they have an open transaction", () => {
   const { log } = openLog();
   produce(log, 0);
   produce(log, 0, 0, 1, true, 10);
-  log.producers.removeExpired({ wallMs: () => 1_700_086_400_000, clusterTimeOf: (timestamp) => timestamp }, 86400000);
+  const nextDayMs = log.context.ports.clock.wallMs() + 86400000;
+  log.producers.removeExpired({ wallMs: () => nextDayMs, clusterTimeOf: (timestamp) => timestamp }, 86400000);
   assert.equal(log.producers.lastEntry(9), undefined);
   assert.notEqual(log.producers.lastEntry(10), undefined);
 });

@@ -20,8 +20,10 @@ import { type BatchGuard, VerificationGuard } from "./verification-guard.ts";
 
 /** Number of batches that are remembered for each producer, to distinguish a retry from a gap. */
 const WINDOW = 5;
-/** Number of expired producers that `trimExpired` keeps. The latest may be running, and merely use old timestamps. */
+/** Number of expired producers that a replay keeps. The latest may be running, and merely use old timestamps. */
 const KEPT_EXPIRED = 100;
+/** Time after a replay for which those producers stay. Java retries for two minutes, and librdkafka for five. */
+const REPLAY_GRACE_MS = 600_000;
 
 /** One batch that a producer appended. */
 export interface ProducedBatch {
@@ -38,6 +40,8 @@ export class ProducerEntry {
   epoch = -1;
   coordinatorEpoch = -1;
   lastTimestamp = -1;
+  /** Time at which this replica last got a new batch of the producer; −1 if it has only copied or replayed old ones. */
+  appendedMs = -1;
   /** First offset of the open transaction; −1 if none is open. */
   transactionFirstOffset = -1;
   /** The most recent batches in `epoch`, at most five, oldest first. */
@@ -152,6 +156,8 @@ export class ProducerState {
   private unreplicated: Transaction[] = [];
   /** Number of producers at which `trimExpired` next looks at them, so that its cost for each is constant. */
   private trimSize = 2 * KEPT_EXPIRED;
+  /** Time at which the state last took in history, which does not show when its batches were appended; −1 if never. */
+  private replayedMs = -1;
 
   get size(): number {
     return this.entries.size;
@@ -327,8 +333,9 @@ export class ProducerState {
   /**
    * Updates the state with a batch that was appended, replicated or recovered. If the batch is a
    * marker that completes a transaction, returns that transaction for the transaction index.
+   * `appendedMs` is the current time if the batch is new, and −1 if it is history.
    */
-  update(b: Uint8Array, at: number, cursor: RecordCursor): CompletedTransaction | null {
+  update(b: Uint8Array, at: number, cursor: RecordCursor, appendedMs = -1): CompletedTransaction | null {
     const offset = lastOffset(b, at);
     this.endOffset = offset + 1;
     const id = producerId(b, at);
@@ -340,6 +347,7 @@ export class ProducerState {
       entry = new ProducerEntry(id);
       this.entries.set(id, entry);
     }
+    if (appendedMs >= 0) entry.appendedMs = appendedMs;
     entry.addBatch(producerEpoch(b, at), lastSequence(b, at), offset, lastOffsetDelta(b, at), maxTimestamp(b, at));
     if (isTransactional(b, at) && entry.transactionFirstOffset < 0) {
       entry.transactionFirstOffset = baseOffset(b, at);
@@ -407,8 +415,12 @@ export class ProducerState {
   /** Removes producers that have been idle for `expirationMs` and have no open transaction. */
   removeExpired(clock: WallClock, expirationMs: number): void {
     const nowMs = clock.wallMs();
+    // A time from a clock that was ahead must not keep producers until that date.
+    this.replayedMs = Math.min(this.replayedMs, nowMs);
+    const awaitsRetries = nowMs - this.replayedMs < Math.min(REPLAY_GRACE_MS, expirationMs);
     for (const entry of this.entries.values()) {
-      if (isExpired(entry, clock, expirationMs)) this.entries.delete(entry.producerId);
+      entry.appendedMs = Math.min(entry.appendedMs, nowMs);
+      if (!awaitsRetries && isExpired(entry, clock, expirationMs)) this.entries.delete(entry.producerId);
     }
     for (const { producerId: id, createdMs } of this.guards.values()) {
       if (nowMs - createdMs >= expirationMs) this.guards.delete(id);
@@ -422,9 +434,10 @@ export class ProducerState {
 
   /**
    * Removes most expired producers. Called while a log's history is copied or replayed, which brings back every
-   * producer that it ever had, long before the next periodic check.
+   * producer that it ever had, long before the next periodic check. The others stay long enough for a retry.
    */
   trimExpired({ ports: { clock }, config, hasCurrentConfig, isClockTrusted }: ExpiryContext, isLoading = false): void {
+    this.replayedMs = clock.wallMs();
     if (!this.needsTrim || !hasCurrentConfig) return;
     const all = [...this.producers()];
     // At a start, no other node may have confirmed the clock yet, so a newer record must confirm the age.
@@ -433,12 +446,15 @@ export class ProducerState {
         ? Number.POSITIVE_INFINITY
         : all.reduce((ms, { lastTimestamp }) => Math.max(ms, lastTimestamp), 0);
     const { producerIdExpirationMs: expirationMs } = config;
-    const expired = all.filter(
-      (entry) => isExpired(entry, clock, expirationMs) && confirmedMs - entry.lastTimestamp >= expirationMs,
-    );
+    const isConfirmed = ({ lastTimestamp, appendedMs }: ProducerEntry): boolean =>
+      confirmedMs - Math.max(lastTimestamp, appendedMs) >= expirationMs;
+    this.removeAllButLatest(all.filter((entry) => isExpired(entry, clock, expirationMs) && isConfirmed(entry)));
+    this.trimSize = 1.25 * this.size + KEPT_EXPIRED;
+  }
+
+  private removeAllButLatest(expired: ProducerEntry[]): void {
     expired.sort((a, b) => b.lastOffset - a.lastOffset);
     for (const entry of expired.slice(KEPT_EXPIRED)) this.entries.delete(entry.producerId);
-    this.trimSize = 1.25 * this.size + KEPT_EXPIRED;
   }
 
   /** Removes a producer unless it has an open transaction. Its next batch may have any sequence number. */
@@ -446,17 +462,18 @@ export class ProducerState {
     if (this.entries.get(id)?.transactionFirstOffset === -1) this.entries.delete(id);
   }
 
-  /** Replaces the state with the entries of a snapshot. */
+  /** Replaces the state with the entries of a snapshot, without most of the expired ones. */
   restore(entries: readonly ProducerEntry[], offset: number, clock: WallClock, expirationMs: number): void {
     this.clear(offset);
+    this.replayedMs = clock.wallMs();
     for (const entry of entries) {
-      if (isExpired(entry, clock, expirationMs)) continue;
       this.entries.set(entry.producerId, entry);
       if (entry.transactionFirstOffset >= 0) {
         this.ongoing.push({ producerId: entry.producerId, firstOffset: entry.transactionFirstOffset, lastOffset: -1 });
       }
     }
     this.ongoing.sort((a, b) => a.firstOffset - b.firstOffset);
+    this.removeAllButLatest(entries.filter((entry) => isExpired(entry, clock, expirationMs)));
   }
 }
 
@@ -468,6 +485,8 @@ function mayBeginWith(sequence: number, guard: BatchGuard | undefined): boolean 
   return guard?.isV2 ? sequence === 0 : sequence <= (guard?.lowestSequence ?? sequence);
 }
 
+/** Returns whether both the last append and its timestamp are old. A running producer may write old events. */
 function isExpired(entry: ProducerEntry, clock: WallClock, expirationMs: number): boolean {
-  return entry.transactionFirstOffset < 0 && clock.wallMs() - clock.clusterTimeOf(entry.lastTimestamp) >= expirationMs;
+  const activeMs = Math.max(entry.appendedMs, clock.clusterTimeOf(entry.lastTimestamp));
+  return entry.transactionFirstOffset < 0 && clock.wallMs() - activeMs >= expirationMs;
 }
