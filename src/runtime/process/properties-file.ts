@@ -9,6 +9,7 @@ import type { NodeConfig } from "../../core/config/node-config.ts";
 import { type ConfigSources, type NodeConfigResult, nodeConfigFrom } from "../../core/config/node-config-from.ts";
 import { type Property, parseProperties } from "../../core/config/properties.ts";
 import { PROCESS_FILES } from "./config-files.ts";
+import { checkDefaultDirectory } from "./default-directory.ts";
 import { canonicalHostName } from "./host-name.ts";
 import { processLimits } from "./process-usage.ts";
 import { ExitCode, StartFailure } from "./start-failure.ts";
@@ -66,7 +67,8 @@ export function loadConfig(options: ConfigOptions): LoadedConfig {
   }
   const variables = [...environment].filter(([name]) => !overrides.has(name));
   const origins = new Map([...variables.map(([name, { variable }]) => [name, variable] as const), ...result.origins]);
-  return { config: result.config, warnings: result.warnings, origins, scramUsers: result.scramUsers };
+  const warnings = [...result.warnings, ...checkDefaultDirectory(result.config)];
+  return { config: result.config, warnings, origins, scramUsers: result.scramUsers };
 }
 
 function readProperties(path: string): ReadonlyMap<string, Property> {

@@ -5,9 +5,15 @@ export const brokerLog = [
   list("log.dirs", null, "high", "Log directories, comma-separated. Default: log.dir.", {
     nonEmpty: true,
   }),
-  list("log.dir", "/tmp/kafka-logs", "high", "Log directory, if log.dirs is not set.", {
-    nonEmpty: true,
-  }),
+  list(
+    "log.dir",
+    "/tmp/kafka-logs",
+    "high",
+    "Log directory, if log.dirs is not set. A new durable node must set one of the two.",
+    {
+      nonEmpty: true,
+    },
+  ),
   list("cordoned.log.dirs", "", "medium", "Log directories that get no new partitions; * means all.", {
     updateMode: "per-broker",
   }),
