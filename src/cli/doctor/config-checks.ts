@@ -60,7 +60,11 @@ export function checkStaticConfigs(
   const { parsed, problems, warnings } = first.parsed === null ? nodeConfigFrom({ ...sources, overrides }) : first;
   const errors = new Map([...first.problems, ...problems].map((each) => [each.message, each]));
   const findings = [...errors.values()].filter(({ name }) => parsed === null || isVisible(name)).map(configObstacle);
-  for (const { name, message } of warnings)
+  // Whether a misspelling stops the start depends on its value, which may be hidden.
+  const misspellings = [...errors.values()].filter(
+    ({ name }) => parsed !== null && !isVisible(name) && parsed.properties.has(name) && !brokerDefinitions.has(name),
+  );
+  for (const { name, message } of [...warnings, ...misspellings])
     if (isVisible(name) || !brokerDefinitions.has(name))
       findings.push(finding("warning", "config", message, remedyFor(name)));
   if (parsed?.properties.get("zookeeper.metadata.migration.enable")?.trim() === "true") findings.push(ZOOKEEPER);

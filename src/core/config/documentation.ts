@@ -6,7 +6,8 @@ import { allowedValues } from "./values.ts";
 const HEAD = `# Configuration
 
 Configs have the names of Apache Kafka 4.4. Those that begin with \`holdfast.\`, and \`http.listeners\`, are Holdfast's own. A
-\`server.properties\` of Apache Kafka works unchanged. Unknown names cause a warning. Invalid values stop the node with an error that names the line.
+\`server.properties\` of Apache Kafka works unchanged. Unknown names cause a warning, unless
+[ignoring them is unsafe](guide/operations.md#misspelt-configs). Invalid values stop the node with an error that names the line.
 \`--set NAME=VALUE\` takes precedence over the environment (\`KAFKA_NUM_PARTITIONS\` is \`num.partitions\`), which takes precedence over the file.
 
 The SASL mechanism GSSAPI is not supported. Files may contain its configs, but enabling it is an error. The [security guide](guide/security.md)

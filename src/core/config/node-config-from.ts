@@ -4,13 +4,14 @@ import { environmentProperties } from "./environment.ts";
 import { FileNodeConfig, PropertyValues } from "./file-config.ts";
 import { type ProtocolMap, parseHostPort, parseListeners, protocolMap } from "./listeners.ts";
 import { memoryBudget, type ProcessLimits } from "./memory/budget.ts";
+import { rejectUnsafeMisspellings } from "./misspellings.ts";
 import { checkNode } from "./node-checks.ts";
 import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.ts";
 import { type ConfigProblem, Problems } from "./problems.ts";
 import { badEscapeReason, type Property } from "./properties.ts";
 import { resolveProviders } from "./providers.ts";
 import { deriveSecurityProperties, isImageVariable, type ScramUser } from "./security/image-variables.ts";
-import { checkSupported, rejectMisspeltGuards, warnAboutUnknownConfigs } from "./unsupported.ts";
+import { checkSupported, warnAboutUnknownConfigs } from "./unsupported.ts";
 import { parseValue } from "./values.ts";
 
 export type { ConfigProblem } from "./problems.ts";
@@ -84,7 +85,10 @@ export function nodeConfigFrom(sources: ConfigSources): NodeConfigResult {
     checkNode(config, problems);
     checkSupported(config, problems);
   }
-  const common = { parsed: config, warnings: problems.warnings, origins, scramUsers: [...users.values()] };
+  // A misspelling may be the cause of the other errors, so it is reported with them.
+  if (config !== null) rejectUnsafeMisspellings(config, problems);
+  const warnings = problems.warnings.filter(({ name }) => !problems.has(name));
+  const common = { parsed: config, warnings, origins, scramUsers: [...users.values()] };
   if (config === null || problems.errors.length > 0) return { ...common, config: null, problems: problems.errors };
   return { ...common, config, problems: [] };
 }
@@ -128,7 +132,6 @@ function checkProperties(given: ReadonlyMap<string, Property>, problems: Problem
       problems.error(name, reason);
     }
   }
-  rejectMisspeltGuards(unknown, problems);
   warnAboutUnknownConfigs(unknown, problems);
   for (const name of REQUIRED) if (!given.has(name)) problems.error(name, "it is required");
 }

@@ -1,11 +1,12 @@
 const MAX_DISTANCE = 2;
 
 /** Returns the known name that the user probably meant, or null if none is similar. */
-export function findSimilarName(name: string, known: Iterable<string>): string | null {
+export function findSimilarName(name: string, known: Iterable<string>, maxDistance = MAX_DISTANCE): string | null {
   let best: string | null = null;
-  let bestDistance = MAX_DISTANCE + 1;
+  let bestDistance = maxDistance + 1;
   for (const candidate of known) {
-    if (Math.abs(candidate.length - name.length) >= bestDistance) continue;
+    if (Math.abs(candidate.length - name.length) >= bestDistance || !sharesPart(name, candidate, bestDistance))
+      continue;
     const distance = editDistance(name, candidate, bestDistance);
     if (distance < bestDistance) {
       best = candidate;
@@ -13,6 +14,14 @@ export function findSimilarName(name: string, known: Iterable<string>): string |
     }
   }
   return best;
+}
+
+/** Returns whether `name` contains one of `count` parts of `candidate`, as it must after fewer edits than that. */
+function sharesPart(name: string, candidate: string, count: number): boolean {
+  const size = candidate.length / count;
+  for (let i = 0; i < count; i++)
+    if (name.includes(candidate.slice(Math.floor(i * size), Math.floor((i + 1) * size)))) return true;
+  return false;
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { TopicNames } from "./catalogue.ts";
+import { misspellingReason } from "./misspellings.ts";
 import type { ConfigValues, NodeConfig } from "./node-config.ts";
 import type { Problems } from "./problems.ts";
 import { bucketUrlOf, type Rule, S3_RULES, type S3Settings, SOURCE_NAMES, sourceNamed } from "./s3-settings.ts";
@@ -16,6 +17,13 @@ const TOPIC_SETTINGS = ["num.partitions", "replication.factor", "min.isr"] as co
 export const SAME_AS_TOTAL = -2;
 
 const DIRECTORY_RULES: readonly Rule[] = [["dir", /./, "tiered storage needs a directory that all brokers share"]];
+
+/** The store's optional configs without which segments would go to another place, or be stored unencrypted. */
+const STORE_RISKS: ReadonlyMap<string, "lose" | "expose"> = new Map([
+  ["key.prefix", "lose"],
+  ["storage.s3.endpoint.url", "expose"],
+  ["encryption.enabled", "expose"],
+]);
 
 function storeClass(config: NodeConfig): string {
   return config.optionalText("remote.log.storage.manager.class.name") ?? DIRECTORY_STORE;
@@ -143,10 +151,13 @@ export function checkTieredStorage(config: NodeConfig, problems: Problems): void
   const credentials = store === S3_STORE ? Object.values(credentialProperties(config)) : [];
   const known = [...rules.map(([key]) => storeProperty(config, key)), ...credentials].map(({ name }) => name);
   const prefix = storeProperty(config, "").name;
-  for (const name of config.properties.keys()) {
+  for (const [name, value] of config.properties) {
     if (!name.startsWith(prefix) || known.includes(name)) continue;
     const similar = findSimilarName(name, known);
-    problems.warn(name, `the store ignores this config${similar === null ? "" : `; did you mean ${similar}?`}`);
+    const risk = STORE_RISKS.get(similar?.slice(prefix.length) ?? "");
+    if (similar !== null && risk !== undefined && !config.properties.has(similar) && !/^\s*(false)?\s*$/i.test(value))
+      problems.error(name, misspellingReason(similar, risk));
+    else problems.warn(name, `the store ignores this config${similar === null ? "" : `; did you mean ${similar}?`}`);
   }
 }
 

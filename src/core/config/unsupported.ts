@@ -115,18 +115,6 @@ export function warnAboutUnknownConfigs(names: readonly string[], problems: Prob
   problems.warn(unreported[0], `unknown config${others}; all are ignored`);
 }
 
-/** Configs that let everyone in if they are missing, so that a misspelt name must not be ignored. */
-const GUARDS = ["authorizer.class.name", "ssl.client.auth"];
-
-/** Reports unknown names that resemble one of `GUARDS`, for all listeners or for one. */
-export function rejectMisspeltGuards(names: readonly string[], problems: Problems): void {
-  for (const name of names) {
-    const base = name.replace(/^listener\.name\.[^.]*\./, "");
-    const guard = brokerDefinitions.has(base) ? null : findSimilarName(base.toLowerCase(), GUARDS);
-    if (guard !== null) problems.error(name, `unknown config, which would leave ${guard} unset; correct or remove it`);
-  }
-}
-
 /** Returns a sentence that lists the ignored configs among `names`, or null if there are none. */
 export function describeIgnoredConfigs(names: Iterable<string>): string | null {
   const ignored = [...names].filter((name) => brokerDefinitions.get(name)?.isIgnored === true);

@@ -142,7 +142,7 @@ test("the value of an unknown config is never shown, and a misspelt guard is an 
   const stray = load("PLAINTEXT", 'user_alice="canary";');
   assert.match(stray.messages, /^user_alice=\[hidden\]/);
   for (const name of ["authoriser.class.name", "ssl.client.Auth", "listener.name.apps.ssl.clientauth"])
-    assert.match(load("PLAINTEXT", `${name}=x`).problems[0].message, /correct or remove it/);
+    assert.match(load("PLAINTEXT", `${name}=x`).problems[0].message, /could expose data/);
 });
 
 test("a Java class that would validate logins is an error, because the node would not ask it", () => {
