@@ -4,13 +4,13 @@ import { environmentProperties } from "./environment.ts";
 import { FileNodeConfig, PropertyValues } from "./file-config.ts";
 import { type ProtocolMap, parseHostPort, parseListeners, protocolMap } from "./listeners.ts";
 import { memoryBudget, type ProcessLimits } from "./memory/budget.ts";
-import { rejectUnsafeMisspellings } from "./misspellings.ts";
 import { checkNode } from "./node-checks.ts";
 import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.ts";
 import { type ConfigProblem, Problems } from "./problems.ts";
 import { badEscapeReason, type Property } from "./properties.ts";
 import { resolveProviders } from "./providers.ts";
 import { deriveSecurityProperties, isImageVariable, type ScramUser } from "./security/image-variables.ts";
+import { rejectUnsafeMisspellings } from "./security/misspellings.ts";
 import { checkSupported, warnAboutUnknownConfigs } from "./unsupported.ts";
 import { parseValue } from "./values.ts";
 

@@ -1,15 +1,15 @@
 // A node ignores an unknown config, as Apache Kafka does, because real files have many. It refuses to start if the name
 // is a misspelling, and the value asks for more safety than the node would have without it.
 
-import { type BrokerNames, brokerDefinitions, topicDefinitions } from "./catalogue.ts";
-import { defaultReplicationFactor, defaultText } from "./defaults.ts";
-import type { ConfigDefinition } from "./definition.ts";
-import { clientAuthOf, ListenerValues } from "./listener-values.ts";
-import type { NodeConfig } from "./node-config.ts";
-import type { Problems } from "./problems.ts";
-import { usesSasl } from "./security/login-settings.ts";
-import { findSimilarName } from "./similar-name.ts";
-import { baseConfigName, brokerSynonyms, unitFactor } from "./synonyms.ts";
+import { type BrokerNames, brokerDefinitions, topicDefinitions } from "../catalogue.ts";
+import { defaultReplicationFactor, defaultText } from "../defaults.ts";
+import type { ConfigDefinition } from "../definition.ts";
+import { clientAuthOf, ListenerValues } from "../listener-values.ts";
+import type { NodeConfig } from "../node-config.ts";
+import type { Problems } from "../problems.ts";
+import { findSimilarName } from "../similar-name.ts";
+import { baseConfigName, brokerSynonyms, unitFactor } from "../synonyms.ts";
+import { usesSasl } from "./login-settings.ts";
 
 /** Which values are safer than the effective one. With "higher", −1 means no limit, and `true` is above `false`. */
 type Safer = "higher" | "lower" | "other";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nodeConfigFrom } from "./node-config-from.ts";
-import { parseProperties } from "./properties.ts";
+import { nodeConfigFrom } from "../node-config-from.ts";
+import { parseProperties } from "../properties.ts";
 
 const NODE = `
 process.roles=broker,controller
