@@ -12,7 +12,7 @@ function sentApis(): string[] {
     .flatMap((folder) => filesBelow(folder, /\.ts$/))
     .filter((path) => !/\.test\.|\/testing\//.test(path))
     .map((path) => codeOnly(read(path)))
-    .filter((code) => /\.call(Newest|With)?\(|\bask\(/.test(code))
+    .filter((code) => /\.call(Newest|With|Concurrently)?\(|\bask\(/.test(code))
     .flatMap((code) => [...code.matchAll(/(?<!typeof )\bApis\.(\w+)\b(?!\.key)/g)].map(([, name]) => name));
 }
 

@@ -21,7 +21,7 @@ const ID_HALF = 2 ** 26;
 
 /**
  * Stamps the requests of one sender, so that `StampCheck` can reject those that arrive after the sender has given up on
- * them. A stamper outlives the sender's connections, of which only the newest may be in use for each receiver.
+ * them. A stamper outlives the sender's connections. A request that one on another connection overtakes is rejected.
  */
 export class Stamper {
   private readonly ports: Ports;

@@ -12,15 +12,22 @@ export interface BrokerLinkOptions {
   readonly requestTimeoutMs: number;
 }
 
+/** The connections to one incarnation of a broker. */
+interface BrokerConnections {
+  readonly brokerEpoch: number;
+  /** Never empty. Only `callConcurrently` uses more than the first link. */
+  readonly links: PeerLink[];
+}
+
 /**
- * Connections to the other brokers of the cluster. There is one connection per broker, to the
- * address in the metadata.
+ * Connections to the other brokers of the cluster, at their addresses in the metadata. A broker handles the requests of
+ * one connection one after the other.
  */
 export class BrokerLinks {
   private readonly ports: Ports;
   private readonly options: BrokerLinkOptions;
   private readonly stamper: Stamper;
-  private readonly links = new Map<number, { readonly link: PeerLink; readonly brokerEpoch: number }>();
+  private readonly brokers = new Map<number, BrokerConnections>();
 
   constructor(ports: Ports, options: BrokerLinkOptions) {
     this.ports = ports;
@@ -40,9 +47,25 @@ export class BrokerLinks {
     handler: CallHandler<A>,
     minVersion = api.minVersion,
   ): void {
-    const link = this.linkTo(brokerId, image);
+    const link = this.linkTo(brokerId, image, () => true);
     if (link === null) handler.onNoResponse("disconnected");
     else link.callNewest(api, body, handler, api.maxVersion, this.options.requestTimeoutMs, minVersion);
+  }
+
+  /**
+   * Like `call`, but uses a connection that has no other call, and opens one if necessary. An earlier request that has
+   * not reached the broker yet fails if this one overtakes it, because all connections share one stamper.
+   */
+  callConcurrently<A extends Api>(
+    brokerId: number,
+    image: MetadataImage,
+    api: A,
+    body: Input<A["request"]>,
+    handler: CallHandler<A>,
+  ): void {
+    const link = this.linkTo(brokerId, image, ({ pendingCount }) => pendingCount === 0);
+    if (link === null) handler.onNoResponse("disconnected");
+    else link.callNewest(api, body, handler);
   }
 
   /**
@@ -50,29 +73,31 @@ export class BrokerLinks {
    * would otherwise wait for their timeout.
    */
   closeIfGone(brokerId: number, image: MetadataImage): void {
-    const existing = this.links.get(brokerId);
+    const existing = this.brokers.get(brokerId);
     const broker = image.cluster.brokers.get(brokerId);
     if (existing === undefined || (broker?.fenced === false && broker.epoch === existing.brokerEpoch)) return;
-    this.links.delete(brokerId);
-    existing.link.close();
+    this.brokers.delete(brokerId);
+    for (const link of existing.links) link.close();
   }
 
   close(): void {
-    const links = [...this.links.values()];
-    this.links.clear();
-    for (const { link } of links) link.close();
+    const links = [...this.brokers.values()].flatMap((each) => each.links);
+    this.brokers.clear();
+    for (const link of links) link.close();
   }
 
-  private linkTo(brokerId: number, image: MetadataImage): PeerLink | null {
+  private linkTo(brokerId: number, image: MetadataImage, isUsable: (link: PeerLink) => boolean): PeerLink | null {
     const broker = image.cluster.brokers.get(brokerId);
     const endpoint = broker?.listeners.get(this.options.listener);
     if (broker === undefined || endpoint === undefined) return null;
     const { host, port } = endpoint;
-    const existing = this.links.get(brokerId);
+    const existing = this.brokers.get(brokerId);
     // A restarted broker does not respond to requests that were sent to its previous incarnation,
     // so it gets a new connection.
-    if (existing?.brokerEpoch === broker.epoch && existing.link.host === host && existing.link.port === port)
-      return existing.link;
+    const isCurrent =
+      existing?.brokerEpoch === broker.epoch && existing.links[0].host === host && existing.links[0].port === port;
+    const usable = isCurrent ? existing.links.find(isUsable) : undefined;
+    if (usable !== undefined) return usable;
     const { clientId, requestTimeoutMs } = this.options;
     const { incarnationId } = broker;
     const link = new PeerLink(this.ports, {
@@ -84,8 +109,11 @@ export class BrokerLinks {
       incarnationId,
       stamper: this.stamper,
     });
-    this.links.set(brokerId, { link, brokerEpoch: broker.epoch });
-    existing?.link.close();
+    if (isCurrent) existing.links.push(link);
+    else {
+      this.brokers.set(brokerId, { links: [link], brokerEpoch: broker.epoch });
+      for (const outdated of existing?.links ?? []) outdated.close();
+    }
     return link;
   }
 }

@@ -1,4 +1,3 @@
-import type { CallHandler } from "../client/peer-link.ts";
 import { leadershipsOf } from "../coordinator/leaderships.ts";
 import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.ts";
 import { emptyImage, type MetadataImage } from "../metadata/image.ts";
@@ -24,14 +23,19 @@ interface PendingMarker {
   readonly partition: number;
   /** Coordinator epoch of the last attempt; −1 before the first attempt. */
   coordinatorEpoch: number;
+  /** Whether the leader gave up waiting for the commit of the last attempt. */
+  hasTimedOut: boolean;
 }
 
 const RETRY_MS = 100;
+/** Time after which a request no longer holds back the markers of other partitions, in ms. */
+const OVERDUE_MS = 500;
 
 /**
- * Sends transaction markers to their partitions (Kafka: TransactionMarkerChannelManager). Each
- * broker gets one request at a time. Markers added while a request is in flight go into the next
- * request.
+ * Sends transaction markers to their partitions (Kafka: TransactionMarkerChannelManager). Markers added while a
+ * request to their broker is in flight go into the next request. That is sent after the response, or on another
+ * connection once the first is overdue, because one partition may be unable to commit. A partition is in only one
+ * request to a broker at a time, so its markers stay in order.
  */
 export class MarkerSender implements TurnTask, TimerTask {
   private readonly ports: Ports;
@@ -62,7 +66,8 @@ export class MarkerSender implements TurnTask, TimerTask {
   send(ending: Ending): void {
     const all: PendingMarker[] = [];
     for (const [topic, partitions] of ending.remainingPartitions) {
-      for (const partition of partitions) all.push({ ending, topic, partition, coordinatorEpoch: -1 });
+      for (const partition of partitions)
+        all.push({ ending, topic, partition, coordinatorEpoch: -1, hasTimedOut: false });
     }
     for (const pending of all) this.sendToLeader(pending);
   }
@@ -79,10 +84,10 @@ export class MarkerSender implements TurnTask, TimerTask {
         else this.fenced.push(pending);
       }
     }
-    for (const outbox of this.outboxes.values()) {
-      if (outbox.inFlight.length === 0) continue;
+    for (const [brokerId, outbox] of this.outboxes) {
+      if (outbox.requests.size === 0) continue;
       this.delayed = this.delayed.concat(outbox.waiting.splice(0));
-      this.links.closeIfGone(outbox.brokerId, image);
+      this.links.closeIfGone(brokerId, image);
     }
     if (this.delayed.length > 0) this.resendDelayed();
   }
@@ -109,7 +114,7 @@ export class MarkerSender implements TurnTask, TimerTask {
       this.writer.write(ending.marker, topic, partition, (errorCode) => this.onResult(pending, errorCode));
     } else {
       let outbox = this.outboxes.get(found.leader);
-      if (outbox === undefined) this.outboxes.set(found.leader, (outbox = new Outbox(this, found.leader)));
+      if (outbox === undefined) this.outboxes.set(found.leader, (outbox = new Outbox()));
       outbox.waiting.push(pending);
       this.scheduleTurnEnd();
     }
@@ -123,30 +128,41 @@ export class MarkerSender implements TurnTask, TimerTask {
 
   onTurnEnd(): void {
     this.isTurnScheduled = false;
-    for (const outbox of this.outboxes.values()) if (outbox.waiting.length > 0) this.sendRequest(outbox);
+    for (const [brokerId, outbox] of this.outboxes) if (outbox.waiting.length > 0) this.sendRequest(brokerId, outbox);
   }
 
-  private sendRequest(outbox: Outbox): void {
-    if (outbox.inFlight.length > 0) return;
-    const pending = outbox.waiting.filter(({ ending }) => !ending.isCancelled);
-    outbox.waiting = [];
-    if (pending.length === 0) return;
-    outbox.inFlight = pending;
-    outbox.leaderships = leadershipsFor(pending, this.image);
-    const body = { markers: toMarkerEntries(pending) };
-    this.links.call(outbox.brokerId, this.image, Apis.WriteTxnMarkers, body, outbox);
-  }
-
-  /**
-   * Called by an outbox when a request has completed. `errorOf` returns the result for a marker, or
-   * undefined if there is none.
-   */
-  onRequestDone(outbox: Outbox, errorOf: (pending: PendingMarker) => number | undefined): void {
-    const { inFlight } = outbox;
-    outbox.inFlight = [];
-    if (this.isStopped) return;
-    for (const pending of inFlight) this.onResult(pending, errorOf(pending) ?? ErrorCode.NETWORK_EXCEPTION);
-    if (outbox.waiting.length > 0) this.scheduleTurnEnd();
+  private sendRequest(brokerId: number, outbox: Outbox): void {
+    const markers = outbox.takeSendable();
+    if (markers.length === 0) return;
+    const request = { markers, isOverdue: false };
+    outbox.requests.add(request);
+    const timer = this.ports.timers.schedule(OVERDUE_MS, {
+      onTimer: () => {
+        request.isOverdue = true;
+        if (!this.isStopped) this.scheduleTurnEnd();
+      },
+    });
+    const onDone = (errors: ReadonlyMap<string, number>): void => {
+      timer.cancel();
+      outbox.requests.delete(request);
+      if (this.isStopped) return;
+      for (const pending of markers) {
+        const key = resultKey(pending.ending.marker.producerId, pending.topic, pending.partition);
+        this.onResult(pending, errors.get(key) ?? ErrorCode.NETWORK_EXCEPTION);
+      }
+      if (outbox.waiting.length > 0) this.scheduleTurnEnd();
+    };
+    this.links.callConcurrently(
+      brokerId,
+      this.image,
+      Apis.WriteTxnMarkers,
+      { markers: toMarkerEntries(markers) },
+      {
+        leaderships: leadershipsFor(markers, this.image),
+        onResponse: (response) => onDone(errorsIn(response)),
+        onNoResponse: () => onDone(new Map()),
+      },
+    );
   }
 
   private onResult(pending: PendingMarker, errorCode: number): void {
@@ -176,6 +192,7 @@ export class MarkerSender implements TurnTask, TimerTask {
       return;
     }
     this.ports.logger.debug("Resending a transaction marker.", { topic, partition, error: errorName(errorCode) });
+    pending.hasTimedOut = errorCode === ErrorCode.REQUEST_TIMED_OUT;
     this.delay(pending);
   }
 
@@ -218,36 +235,44 @@ function hasEpochIncreased({ ending, coordinatorEpoch }: PendingMarker): boolean
   return ending.marker.coordinatorEpoch > coordinatorEpoch;
 }
 
-/** The markers for one broker, and the in-flight request to that broker. */
-class Outbox implements CallHandler<typeof Apis.WriteTxnMarkers> {
-  readonly brokerId: number;
+/** The markers for one broker, and the requests in flight to that broker. */
+class Outbox {
   waiting: PendingMarker[] = [];
-  inFlight: PendingMarker[] = [];
-  leaderships: readonly Leadership[] = [];
-  private readonly sender: MarkerSender;
+  readonly requests = new Set<{ readonly markers: readonly PendingMarker[]; readonly isOverdue: boolean }>();
 
-  constructor(sender: MarkerSender, brokerId: number) {
-    this.sender = sender;
-    this.brokerId = brokerId;
+  /** Removes and returns the markers of the next request; none if it is too early for one. */
+  takeSendable(): PendingMarker[] {
+    for (const { isOverdue } of this.requests) if (!isOverdue) return [];
+    const busy = new Set<string>();
+    for (const { markers } of this.requests) for (const each of markers) busy.add(partitionKey(each));
+    const live = this.waiting.filter(({ ending }) => !ending.isCancelled);
+    const free = busy.size === 0 ? live : live.filter((each) => !busy.has(partitionKey(each)));
+    // Slow markers travel apart, because the leader would give up on them again once a faster one has committed.
+    const slow = free.filter(({ hasTimedOut }) => hasTimedOut);
+    const taken = new Set(slow.length > 0 ? slow : free);
+    this.waiting = live.filter((each) => !taken.has(each));
+    return [...taken];
   }
+}
 
-  onResponse({ markers }: ResponseOf<typeof Apis.WriteTxnMarkers>): void {
-    const errors = new Map<string, number>();
-    for (const { producerId, topics } of markers) {
-      for (const { name, partitions } of topics) {
-        for (const { partitionIndex, errorCode } of partitions) {
-          errors.set(`${producerId} ${partitionIndex} ${name}`, errorCode);
-        }
+function partitionKey({ topic, partition }: PendingMarker): string {
+  return `${partition} ${topic}`;
+}
+
+function resultKey(producerId: number, topic: string, partition: number): string {
+  return `${producerId} ${partition} ${topic}`;
+}
+
+function errorsIn({ markers }: ResponseOf<typeof Apis.WriteTxnMarkers>): Map<string, number> {
+  const errors = new Map<string, number>();
+  for (const { producerId, topics } of markers) {
+    for (const { name, partitions } of topics) {
+      for (const { partitionIndex, errorCode } of partitions) {
+        errors.set(resultKey(producerId, name, partitionIndex), errorCode);
       }
     }
-    this.sender.onRequestDone(this, ({ ending, topic, partition }) =>
-      errors.get(`${ending.marker.producerId} ${partition} ${topic}`),
-    );
   }
-
-  onNoResponse(): void {
-    this.sender.onRequestDone(this, () => undefined);
-  }
+  return errors;
 }
 
 /**

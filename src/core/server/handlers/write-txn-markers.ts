@@ -1,12 +1,20 @@
 import { TRANSACTION_COORDINATOR } from "../../metadata/coordinator-types.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
+import type { Timer } from "../../ports/index.ts";
 import { Apis } from "../../protocol/apis.ts";
 import { ErrorCode } from "../../protocol/errors.ts";
 import { handler } from "../front/handler.ts";
 
+/** Time for which a marker's result waits for the results of the other markers in its request, in ms. */
+const STRAGGLER_MS = 1000;
+
 /**
  * WriteTxnMarkers (key 27): ends transactions in partitions led by this broker. Sent by
  * coordinators, and by operators to abort a hanging transaction.
+ *
+ * One partition that cannot commit must not hold back the results of the others. So a Holdfast coordinator, which stamps
+ * its requests, gets REQUEST_TIMED_OUT for stragglers, and repeats them. That is safe, because a marker is appended
+ * immediately or never.
  */
 export const writeTxnMarkers = handler({
   api: Apis.WriteTxnMarkers,
@@ -18,17 +26,21 @@ export const writeTxnMarkers = handler({
     }
     const writer = scope.transactions.markers;
     let pendingCount = 1;
-    const completeOne = request.wrapCallback(() => {
-      pendingCount--;
-      if (pendingCount === 0) request.respond({ markers: results });
+    let timer: Timer | null = null;
+    const respond = request.wrapCallback(() => {
+      timer?.cancel();
+      request.respond({ markers: results });
     });
+    const completeOne = (): void => {
+      if (--pendingCount === 0) respond();
+    };
     const results = markers.map((marker) => ({
       producerId: marker.producerId,
       topics: marker.topics.map(({ name, partitionIndexes }) => ({
         name,
         partitions: partitionIndexes.map((partitionIndex) => ({
           partitionIndex,
-          errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION as number,
+          errorCode: ErrorCode.REQUEST_TIMED_OUT as number,
         })),
       })),
     }));
@@ -40,9 +52,6 @@ export const writeTxnMarkers = handler({
           "A transaction marker was rejected because its coordinator epoch is higher than that of any coordinator.",
           { producerId, coordinatorEpoch, highestEpoch },
         );
-        for (const { partitions } of results[at].topics) {
-          for (const result of partitions) result.errorCode = ErrorCode.REQUEST_TIMED_OUT;
-        }
         return;
       }
       const end = { producerId, producerEpoch, commit, coordinatorEpoch, transactionVersion };
@@ -52,6 +61,8 @@ export const writeTxnMarkers = handler({
           writer.write(end, name, result.partitionIndex, (errorCode) => {
             result.errorCode = errorCode;
             completeOne();
+            if (pendingCount > 0 && request.stamp !== undefined)
+              timer ??= scope.ports.timers.schedule(STRAGGLER_MS, { onTimer: respond });
           });
         }
       }
