@@ -3,6 +3,7 @@ import { describe, test } from "node:test";
 import { Apis } from "../../src/core/protocol/apis.ts";
 import type { DiskOperation } from "../../src/core/storage/files/forwarding-disk.ts";
 import { StoryCluster } from "./story/cluster.ts";
+import { hangOneSync } from "./story/disks.ts";
 import type { StoryOptions } from "./story/options.ts";
 import { topicCreation } from "./story/topics.ts";
 
@@ -103,6 +104,39 @@ for (const role of ["the active controller", "another node"]) {
   });
 }
 
+for (const [file, prefix] of [
+  ["the journal", "/data/holdfast.journal/"],
+  ["a segment", "/data/t1-0/"],
+  ["the metadata log", "/data/__cluster_metadata-0/"],
+]) {
+  test(`one hung sync of ${file} makes the node step aside until it completes`, () => {
+    const load = new Load();
+    const victim = load.controllerId ?? assert.fail();
+    hangOneSync(load.cluster, victim, prefix, 8000);
+    load.cluster.beginWrite(new Uint8Array(100_000), { topic: "t1" });
+    load.cluster.call(1, Apis.CreateTopics, 7, topicCreation("new", { partitions: 1 }), () => {}, "admin");
+    load.work(5000);
+    load.assertServesWithout(victim);
+    assert.equal(load.cluster.node(victim).diskTrouble?.kind, "hung");
+    load.work(10_000);
+    load.assertHealthy();
+  });
+}
+
+test("a sync that has much data to write may take seconds", () => {
+  const load = new Load();
+  const before = load.epochs;
+  const { disk } = load.cluster.node(1).logs?.context.ports ?? assert.fail();
+  hangOneSync(load.cluster, 1, "/data/large", 6000);
+  load.cluster.runOn(1, () => {
+    // The file is synced through another descriptor, as after the pool has closed it.
+    const onDiskDone = (): void => disk.open("/data/large", false).sync({ onDiskDone: () => {} });
+    disk.open("/data/large", true).write(0, [new Uint8Array(32 * 2 ** 20)], { onDiskDone });
+  });
+  load.work(9000);
+  assert.deepEqual(load.epochs, before, load.cluster.transcript());
+});
+
 test("one hung directory of two makes the node step aside, and is named", () => {
   const load = new Load({ properties: { "log.dirs": "/data,/more" } });
   load.delay(2, ["sync"], HANG, "/more");
@@ -177,6 +211,19 @@ for (const [kind, ms] of [
         assert.ok(load.cluster.nowMs - (load.acknowledgedMs.get(name) ?? 0) < 2000, load.cluster.transcript());
     }
   });
+
+test("a sync that completes during a stall of the process is not slow", () => {
+  const load = new Load();
+  const before = load.epochs;
+  for (let stalls = 0; stalls < 10; stalls++) {
+    hangOneSync(load.cluster, 1, "/data/holdfast.journal/", 650);
+    load.work(100);
+    load.cluster.pause(1);
+    load.cluster.run(600);
+    load.cluster.resume(1);
+  }
+  assert.deepEqual(load.epochs, before, load.cluster.transcript());
+});
 
 test("a disk that stalls for two seconds moves nothing", () => {
   const load = new Load();

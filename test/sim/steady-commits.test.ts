@@ -48,7 +48,9 @@ test("laps end although commits always overlap, and a power failure loses no ack
 
 /** Sends three records, one after the other, while the journal of a follower cannot sync for `hangMs`. */
 function writeBesideHungFollower(hangMs: number) {
-  const { cluster } = new SteadyTraffic(VOLUME, { "replica.lag.time.max.ms": "2000" });
+  // The follower does not step aside by itself, so only its leader reacts.
+  const properties = { "replica.lag.time.max.ms": "2000", "holdfast.disk.slow.ms": "60000" };
+  const { cluster } = new SteadyTraffic(VOLUME, properties);
   const leader = cluster.leaderOf();
   const follower = (leader % 3) + 1;
   const log = cluster.log(follower);

@@ -4,7 +4,7 @@ import { ImageConfigs } from "../../metadata/image-configs.ts";
 import type { Ports, Timer, TimerTask } from "../../ports/index.ts";
 import type { RaftNode } from "../../raft/raft-node.ts";
 import type { DiskOperation } from "../../storage/files/forwarding-disk.ts";
-import { DiskProbe, NO_LATENCY, PROBE_FILE, PROBE_TIMEOUT_MS } from "./disk-probe.ts";
+import { DiskProbe, NO_LATENCY, PROBE_TIMEOUT_MS } from "./disk-probe.ts";
 import { PeerDisks } from "./peer-disks.ts";
 import type { SlowOperation, TimedDisk } from "./timed-disk.ts";
 
@@ -17,8 +17,6 @@ const MAX_RETURN_ROUNDS = 48;
 const RELAPSE_MS = 600_000;
 /** Time after which a pending operation counts as hung, in ms. */
 const HUNG_MS = 3000;
-/** Time that a sync may take on a healthy disk, in ms. It may have to write a whole segment. */
-const LARGE_SYNC_MS = 30_000;
 
 export interface DiskTrouble {
   readonly directory: string;
@@ -72,10 +70,13 @@ export class DiskWatch implements TimerTask {
   }
 
   start(): void {
-    this.disk.onStarted = () => {
-      this.timer ??= this.ports.timers.schedule(Math.min(this.slowMs, ROUND_MS), this);
-    };
+    this.disk.onStarted = () => this.checkWhenSlow(0);
     this.disk.onStarted();
+  }
+
+  /** Schedules a check for the moment at which an operation that has run for `ageMs` becomes slow. */
+  private checkWhenSlow(ageMs: number): void {
+    this.timer ??= this.ports.timers.schedule(Math.min(Math.max(1, Math.ceil(this.slowMs - ageMs)), ROUND_MS), this);
   }
 
   stop(): void {
@@ -107,16 +108,14 @@ export class DiskWatch implements TimerTask {
       this.peers.ask(this.host.source.image, this.host.raft);
     } else {
       this.peers.close();
-      if (this.disk.isBusy) this.disk.onStarted();
+      const ageMs = this.disk.oldestPendingMs;
+      if (ageMs !== null) this.checkWhenSlow(ageMs);
     }
   }
 
   private worstOf(slow: readonly SlowOperation[]): DiskTrouble | null {
     let worst: SlowOperation | null = null;
-    for (const each of slow) {
-      const mayBeLarge = each.operation === "sync" && !each.path.endsWith(PROBE_FILE) && each.latencyMs < LARGE_SYNC_MS;
-      if (!mayBeLarge && each.latencyMs > (worst?.latencyMs ?? 0)) worst = each;
-    }
+    for (const each of slow) if (!each.isExcused && each.latencyMs > (worst?.latencyMs ?? 0)) worst = each;
     if (worst === null) return null;
     const { path, operation, isPending } = worst;
     const latencyMs = Math.round(worst.latencyMs);

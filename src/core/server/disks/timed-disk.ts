@@ -1,6 +1,12 @@
 import { awakeMs } from "../../base/awake-time.ts";
 import type { DiskCompletion, DiskError, DiskFile, DiskReadCompletion, Ports } from "../../ports/index.ts";
 import { type DiskOperation, ForwardingDisk, ForwardingFile } from "../../storage/files/forwarding-disk.ts";
+import { UnsyncedBytes } from "./unsynced-bytes.ts";
+
+/** The lowest rate at which a healthy disk syncs data, in bytes per ms. Other files may be using it too. */
+const MIN_SYNC_RATE = 4000;
+/** Time that a sync may take on a healthy disk, however much it has to write, in ms. */
+const MAX_SYNC_MS = 30_000;
 
 /** An operation that has taken too long. */
 export interface SlowOperation {
@@ -8,6 +14,8 @@ export interface SlowOperation {
   readonly path: string;
   readonly latencyMs: number;
   readonly isPending: boolean;
+  /** Whether this is a sync that has enough data to write to explain its latency. */
+  readonly isExcused: boolean;
 }
 
 /** A disk that times its asynchronous operations. Stalls of the event loop do not count. */
@@ -17,6 +25,7 @@ export class TimedDisk extends ForwardingDisk {
   private readonly ports: Ports;
   private readonly slowMs: number;
   private readonly pending = new Set<TimedOperation>();
+  private readonly unsynced = new UnsyncedBytes();
   private completed: SlowOperation[] = [];
 
   constructor(ports: Ports, slowMs: number) {
@@ -25,8 +34,10 @@ export class TimedDisk extends ForwardingDisk {
     this.slowMs = slowMs;
   }
 
-  get isBusy(): boolean {
-    return this.pending.size > 0;
+  /** Time for which the oldest pending operation has run, in ms; null if there is none. */
+  get oldestPendingMs(): number | null {
+    const [oldest] = this.pending;
+    return oldest === undefined ? null : awakeMs(this.ports) - oldest.startMs;
   }
 
   /** Returns the slow operations that are pending, or have completed since the last call. */
@@ -34,13 +45,20 @@ export class TimedDisk extends ForwardingDisk {
     const nowMs = awakeMs(this.ports);
     const slow = this.completed;
     this.completed = [];
-    for (const { operation, path, startMs } of this.pending)
-      if (nowMs - startMs >= this.slowMs) slow.push({ operation, path, latencyMs: nowMs - startMs, isPending: true });
+    for (const timed of this.pending) if (nowMs - timed.startMs >= this.slowMs) slow.push(this.describe(timed, nowMs));
+    this.unsynced.expire(nowMs);
     return slow;
   }
 
+  private describe(timed: TimedOperation, nowMs: number): SlowOperation {
+    const { operation, path, startMs, dirtyBytes } = timed;
+    const latencyMs = nowMs - startMs;
+    const isExcused = latencyMs < Math.min(this.slowMs + dirtyBytes / MIN_SYNC_RATE, MAX_SYNC_MS);
+    return { operation, path, latencyMs, isPending: this.pending.has(timed), isExcused };
+  }
+
   override open(path: string, create: boolean): DiskFile {
-    return new ForwardingFile(this.inner.open(path, create), this);
+    return new CountingFile(this.inner.open(path, create), this);
   }
 
   override wrapCompletion(
@@ -62,16 +80,38 @@ export class TimedDisk extends ForwardingDisk {
     reader: DiskReadCompletion | null,
   ): TimedOperation {
     const timed = new TimedOperation(this, operation, path, awakeMs(this.ports), writer, reader);
+    if (operation === "sync") timed.dirtyBytes = this.unsynced.of(path);
     this.pending.add(timed);
     this.onStarted();
     return timed;
   }
 
+  onWrite(path: string, bytes: number): void {
+    this.unsynced.add(path, bytes, awakeMs(this.ports));
+  }
+
   onCompleted(timed: TimedOperation): void {
     this.pending.delete(timed);
-    const { operation, path, startMs } = timed;
-    const latencyMs = awakeMs(this.ports) - startMs;
-    if (latencyMs >= this.slowMs) this.completed.push({ operation, path, latencyMs, isPending: false });
+    if (timed.dirtyBytes > 0) this.unsynced.subtract(timed.path, timed.dirtyBytes);
+    const nowMs = awakeMs(this.ports);
+    if (nowMs - timed.startMs >= this.slowMs) this.completed.push(this.describe(timed, nowMs));
+  }
+}
+
+/** A file that reports the sizes of its writes. */
+class CountingFile extends ForwardingFile {
+  private readonly owner: TimedDisk;
+
+  constructor(inner: DiskFile, owner: TimedDisk) {
+    super(inner, owner);
+    this.owner = owner;
+  }
+
+  override write(position: number, chunks: readonly Uint8Array[], completion: DiskCompletion): void {
+    let bytes = 0;
+    for (const chunk of chunks) bytes += chunk.length;
+    this.owner.onWrite(this.path, bytes);
+    super.write(position, chunks, completion);
   }
 }
 
@@ -79,6 +119,8 @@ class TimedOperation implements DiskCompletion, DiskReadCompletion {
   readonly operation: DiskOperation;
   readonly path: string;
   readonly startMs: number;
+  /** Number of bytes that a sync may have to write; 0 for other operations. */
+  dirtyBytes = 0;
   private readonly disk: TimedDisk;
   private readonly writer: DiskCompletion | null;
   private readonly reader: DiskReadCompletion | null;
