@@ -8,6 +8,8 @@ import { type SoakFigures, SPARED } from "./soak/soak.ts";
 const MAX_SAMPLE_ROWS = 12;
 /** Time within which two nodes should accept writes again when the network of the third fails, in ms. */
 const STALL_GOAL_MS = 10_000;
+/** The kinds of work whose stalls are reported, and how the names of their clients end. */
+const CLIENT_SUFFIXES = { writes: "-idempotent", transactions: "-transactional", commits: "-group" } as const;
 
 /** The output of `--json`. */
 export interface Report {
@@ -24,19 +26,11 @@ export interface Report {
 
 export function formatReport({ engine, network, seed, clients, results, skipped, resources, soak }: Report): string {
   const failed = results.filter(({ passed }) => !passed);
-  const header = [
-    "scenario",
-    "records",
-    "transactions",
-    ...clients.map((name) => `${name} stall`),
-    "anomalies",
-    "result",
-  ];
+  const header = ["scenario", "records", "transactions", "anomalies", "result"];
   const sections = [
     `Engine: ${engine}. Network: ${network}. Clients: ${clients.join(", ")}. Seed: ${seed}.`,
-    results.length === 0
-      ? "No scenario could run."
-      : formatTable([header, ...results.map((result) => rowOf(result, clients))]),
+    results.length === 0 ? "No scenario could run." : formatTable([header, ...results.map(rowOf)]),
+    formatStallTable(results, clients),
     formatStalls(results),
     formatAlerts(results),
     resources === null ? "" : formatResources(resources),
@@ -48,21 +42,10 @@ export function formatReport({ engine, network, seed, clients, results, skipped,
   return sections.filter((section) => section !== "").join("\n\n");
 }
 
-function rowOf(
-  { scenario, records, transactions, longestStallMs, anomalies, passed }: Result,
-  clients: readonly string[],
-): string[] {
+function rowOf({ scenario, records, transactions, anomalies, passed }: Result): string[] {
   const total = anomalies?.reduce((sum, { count }) => sum + count, 0);
   const verdict = total === 0 ? "ok" : "ok (must lose)";
-  const stalls = clients.map((name) => longestStallMs[`${name}-idempotent`]);
-  return [
-    scenario,
-    String(records),
-    String(transactions),
-    ...stalls.map((ms) => (ms === undefined ? "unknown" : `${(ms / 1000).toFixed(1)} s`)),
-    String(total ?? "unknown"),
-    passed ? verdict : "FAILED",
-  ];
+  return [scenario, String(records), String(transactions), String(total ?? "unknown"), passed ? verdict : "FAILED"];
 }
 
 export function formatFailure({ scenario, effects, problems, anomalies, evidence }: Result): string {
@@ -75,11 +58,36 @@ export function formatFailure({ scenario, effects, problems, anomalies, evidence
   ].join("\n  ");
 }
 
+/** Returns the stalls of the clients whose names begin and end like this, in ms. */
+function stallsOf({ longestStallMs }: Result, library: string, suffix: string): number[] {
+  return Object.entries(longestStallMs).flatMap(([client, ms]) =>
+    client.startsWith(library) && client.endsWith(suffix) ? [ms] : [],
+  );
+}
+
+function formatStallTable(results: readonly Result[], libraries: readonly string[]): string {
+  if (results.length === 0 || libraries.length === 0) return "";
+  const columns = libraries.flatMap((library) =>
+    Object.entries(CLIENT_SUFFIXES).map(([kind, suffix]) => ({ library, kind, suffix })),
+  );
+  const rows = results.map((result) => [
+    result.scenario,
+    ...columns
+      .map(({ library, suffix }) => stallsOf(result, library, suffix))
+      .map((stalls) => (stalls.length === 0 ? "unknown" : `${(Math.max(...stalls) / 1000).toFixed(1)} s`)),
+  ]);
+  return formatTable([
+    ["longest stall", ...columns.map(({ library }) => library)],
+    ["", ...columns.map(({ kind }) => kind)],
+    ...rows,
+  ]);
+}
+
 /** Compares the network faults with their goal. The faster client counts, because a library adds its own timeouts. */
 function formatStalls(results: readonly Result[]): string {
   const stalls = results
     .filter(({ scenario, passed }) => passed && scenario.includes("@") && !scenario.startsWith("client-port"))
-    .map(({ scenario, longestStallMs }) => ({ scenario, ms: Math.min(...Object.values(longestStallMs)) }));
+    .map((result) => ({ scenario: result.scenario, ms: Math.min(...stallsOf(result, "", CLIENT_SUFFIXES.writes)) }));
   if (stalls.length === 0) return "";
   const late = stalls.filter(({ ms }) => ms > STALL_GOAL_MS);
   return [

@@ -13,7 +13,7 @@ export interface Result {
   readonly records: number;
   /** Number of committed transactions. */
   readonly transactions: number;
-  /** Longest stall by producer. It depends on the library as much as on the brokers. */
+  /** Longest stall by client, in ms. It depends on the library as much as on the brokers. */
   readonly longestStallMs: Readonly<Record<string, number>>;
   /** Anomalies by kind; null if the final state could not be read. */
   readonly anomalies: readonly { kind: AnomalyKind; count: number; examples: readonly string[] }[] | null;

@@ -40,18 +40,32 @@ export function missingProgress(events: readonly Event[], libraries: readonly Om
   return sends.length < MIN_RECORDS ? [...missing, `${MIN_RECORDS} acknowledged records`] : missing;
 }
 
-/** Returns each idempotent producer's longest time between two acknowledgements for one partition, in ms. */
+/**
+ * Returns each client's longest stall, in ms. For an idempotent producer, that is the time between two acknowledgements
+ * for one partition, and for a transactional one, between the ends of two transactions. A group commits only what it
+ * has read, so its stall lasts from an attempt to commit until the next success on that partition.
+ */
 export function longestStallMs(events: readonly Event[]): Record<string, number> {
   const partitions = new Map<string, string>();
-  const lastTimes = new Map<string, number>();
+  /** Start of the current wait, by client and partition. */
+  const waits = new Map<string, number>();
   const longest: Record<string, number> = {};
+  const endWait = ({ client, at }: Event, key: string): void => {
+    longest[client] = Math.max(longest[client] ?? 0, at - (waits.get(key) ?? at));
+    waits.delete(key);
+  };
+  const restartWait = (event: Event, key: string): void => {
+    endWait(event, key);
+    waits.set(key, event.at);
+  };
   for (const event of events) {
+    const { client } = event;
     if (event.type === "send" && event.transaction === undefined) partitions.set(event.value, event.partition);
-    const partition = event.type === "acknowledged" ? partitions.get(event.value) : undefined;
-    if (partition === undefined) continue;
-    const { client, at } = event;
-    longest[client] = Math.max(longest[client] ?? 0, at - (lastTimes.get(partition) ?? at));
-    lastTimes.set(partition, at);
+    else if (event.type === "acknowledged" && partitions.has(event.value))
+      restartWait(event, `${client} ${partitions.get(event.value)}`);
+    else if (event.type === "committed" || event.type === "aborted") restartWait(event, client);
+    else if (event.type === "committing-offset") waits.getOrInsert(`${client} ${event.partition}`, event.at);
+    else if (event.type === "committed-offset") endWait(event, `${client} ${event.partition}`);
   }
   return longest;
 }

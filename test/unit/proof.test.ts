@@ -98,7 +98,7 @@ test("the report names the network faults that stalled even the faster client fo
   const stalls = { "reset@leader": 9_000, "reset@follower": 11_000, "kill-all": 20_000 };
   const results = Object.entries(stalls).map(([name, a]) => ({
     ...judge(name, clean, false),
-    longestStallMs: { a, b: 30_000 },
+    longestStallMs: { "a-idempotent": a, "b-idempotent": 30_000, "a-classic-group": 10 },
   }));
   const report = {
     engine: "holdfast",
@@ -110,6 +110,45 @@ test("the report names the network faults that stalled even the faster client fo
     soak: null,
   } as const;
   assert.match(formatReport({ ...report, results }), /in 1 of 2 network scenarios.\n {2}reset@follower: 11.0 s\n\n/);
+});
+
+test("the report gives the longest stall of writes, transactions and group commits separately", () => {
+  const write = (partition: string, at: number): Event[] => [
+    { type: "send", client: "a-idempotent", at, producer: "p", partition, value: `v${at}` },
+    { type: "acknowledged", client: "a-idempotent", at, value: `v${at}`, offset: null },
+  ];
+  const end = (type: "committed" | "aborted", at: number): Event => ({
+    type,
+    client: "a-transactional",
+    at,
+    transaction: at,
+  });
+  const commit = (client: string, type: "committing-offset" | "committed-offset", at: number): Event => {
+    return { type, client, at, member: "m", partition: "a-0", offset: 1 };
+  };
+  const events = [
+    // The other partition's progress does not hide the stall.
+    ...[write("a-0", 100), write("a-1", 900), write("a-0", 1600)].flat(),
+    ...[end("committed", 0), end("aborted", 500), end("committed", 3000)],
+    // The first attempt fails. The time without anything to commit is not a stall.
+    ...[commit("a-classic-group", "committing-offset", 0), commit("a-classic-group", "committing-offset", 3400)],
+    ...[commit("a-classic-group", "committed-offset", 3500), commit("a-classic-group", "committing-offset", 20_000)],
+    commit("a-classic-group", "committed-offset", 20_010),
+    ...[commit("a-consumer-group", "committing-offset", 0), commit("a-consumer-group", "committed-offset", 10)],
+  ];
+  const results = [judge("pause", { ...clean, events }, false)];
+  const report = {
+    engine: "holdfast",
+    network: "loopback",
+    seed: 1,
+    skipped: [],
+    resources: null,
+    soak: null,
+  } as const;
+  assert.match(
+    formatReport({ ...report, clients: ["a", "b"], results }),
+    /writes +transactions +commits\npause +1\.5 s +2\.5 s +3\.5 s +unknown +unknown +unknown\n/,
+  );
 });
 
 test("every fault says which findings and alerts show it, or why the cluster stays healthy", () => {
