@@ -69,6 +69,7 @@ export class PartitionMetadataTask implements DiskCompletion {
   start(): void {
     const { log } = this;
     claimFolder(log);
+    log.writer.announcer.announceLog();
     if (log.flushAfterWrite) {
       this.segment = log.segments.active;
       log.context.ports.disk.open(this.segment.path, true).close();

@@ -10,6 +10,7 @@ export type FlawKind =
   | "wrong-offset"
   | "decreasing-epoch"
   | "wrong-epoch"
+  | "unannounced"
   | "missing-segment";
 
 /** Decisions depend on `kind` only. `text` is for people. */

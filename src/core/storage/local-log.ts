@@ -1,4 +1,5 @@
 import type { DiskError } from "../ports/index.ts";
+import type { FlawKind } from "./flaw.ts";
 import type { LogFolder } from "./log-context.ts";
 import type { LogOffsets } from "./log-offsets.ts";
 import type { LogSegments } from "./log-segments.ts";
@@ -23,6 +24,8 @@ export interface LocalLog extends LogFolder {
  */
 export interface LogRecovery {
   readonly clean: boolean;
+  /** The flaw at which the start has ended the log; absent if there was none. */
+  readonly flaw?: FlawKind | undefined;
   readonly truncatedBytes: number;
   readonly truncatedFrom: number;
   /** Size of the records that were restored from the journal. */

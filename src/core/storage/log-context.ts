@@ -12,6 +12,7 @@ import { EarlySyncs } from "./early-syncs.ts";
 import { FilePool } from "./files/file-pool.ts";
 import { ReadBuffers } from "./files/read-buffers.ts";
 import { IndexPages } from "./indexes/index-pages.ts";
+import type { AnnouncementFile } from "./inventory/announcement-file.ts";
 import { JobQueue } from "./jobs/job-queue.ts";
 import type { Journal } from "./journal/journal.ts";
 import { KeptData } from "./kept/kept-data.ts";
@@ -79,6 +80,8 @@ export class LogContext {
   logsAt: ReserveOwner["logsAt"] = () => [];
   /** The journals, by the path of their log directory. */
   readonly journals = new Map<string, Journal>();
+  /** The announcements of each log directory, by its path. */
+  readonly announcements = new Map<string, AnnouncementFile>();
   private readonly reserves = new Map<string, DiskReserve>();
 
   constructor(ports: Ports, config: StorageConfig) {

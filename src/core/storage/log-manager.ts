@@ -10,7 +10,7 @@ import { BrokerEpochs } from "./directories/broker-epochs.ts";
 import { CloseTask } from "./directories/close-task.ts";
 import { spaceOf } from "./directories/disk-reserve.ts";
 import { type CheckpointerOwner, LogCheckpointer } from "./directories/log-checkpointer.ts";
-import type { LogDirectory, LogRecord } from "./directories/log-directory.ts";
+import type { DirectoryErrorHandler, LogDirectory, LogRecord } from "./directories/log-directory.ts";
 import { encodePartitionMetadata, readPartitionMetadata } from "./directories/meta-properties.ts";
 import { openDirectories } from "./directories/open-directories.ts";
 import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideName } from "./files/file-names.ts";
@@ -113,6 +113,7 @@ export class LogManager implements CheckpointerOwner {
     for (const directory of directories) {
       const onFailed = (error: DiskError, duringSync: boolean): void => this.fail(directory, error, duringSync);
       context.journals.set(directory.path, new Journal(context, directory, onFailed));
+      context.announcements.set(directory.path, directory.announcements);
     }
     this.checkpointer = new LogCheckpointer(this, context);
     this.cleaner = new LogCleaner(this, context);
@@ -149,7 +150,7 @@ export class LogManager implements CheckpointerOwner {
   ): LogManager {
     let manager: LogManager | null = null;
     const user = { clusterId: config.clusterId, nodeId: config.nodeId, release };
-    const onError = (failed: LogDirectory, error: DiskError): void => manager?.fail(failed, error, false);
+    const onError: DirectoryErrorHandler = (failed, error, duringSync) => manager?.fail(failed, error, duringSync);
     const opened = openDirectories(ports, paths, requiredPath, user, onError);
     manager = new LogManager(ports, opened, new LogContext(ports, config), listener);
     return manager;

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { type DiskCompletion, DiskError } from "../ports/index.ts";
 import { PooledFile } from "./files/file-pool.ts";
-import type { LogSlots } from "./inventory/written-ends.ts";
+import type { LogAnnouncer } from "./inventory/log-announcer.ts";
 import type { LocalLog } from "./local-log.ts";
 import type { LogContext } from "./log-context.ts";
 import type { ProducerSnapshots } from "./producers/producer-snapshots.ts";
@@ -10,15 +10,15 @@ import type { Segment } from "./segment.ts";
 /** The part of `Log` that the syncer uses. */
 export interface SyncerOwner extends LocalLog {
   readonly snapshots: ProducerSnapshots;
-  readonly endSlot: LogSlots | null;
+  readonly writer: { readonly announcer: LogAnnouncer };
   notifyFlushed(): void;
 }
 
 /**
  * Syncs the writes of a log. Only one sync runs at a time, and it covers all waiting writes (group
  * commit). Before `flushedOffset` passes a rolled segment, that segment's indexes and the producer
- * snapshot are synced too. For a new file, the directory is synced as well, and the first write of a log waits for
- * its announcement in `WrittenEnds`.
+ * snapshot are synced too. For a new file, the directory is synced as well, and an announced batch waits for
+ * its announcement.
  */
 export class LogSyncer implements DiskCompletion {
   /** Called once, when the next segment has been synced. */
@@ -137,7 +137,7 @@ export class LogSyncer implements DiskCompletion {
   private stepsFor(segment: Segment, endOffset: number): SyncStep[] {
     const steps: SyncStep[] = [];
     if (segment.dirty) steps.push({ kind: "data", path: segment.path });
-    if (segment.dirty && this.log.endSlot?.isAnnouncing) steps.push({ kind: "announcement", path: segment.path });
+    if (segment.dirty && this.log.writer.announcer.isSyncing) steps.push({ kind: "announcement", path: segment.path });
     // The first write creates the file, so until then there is no directory entry to sync.
     if (segment.nameDirty && segment.writtenBytes > 0) steps.push({ kind: "directory", path: this.log.directory });
     if (endOffset >= 0 && segment.indexesDirty && !this.log.isTruncating) {
@@ -157,7 +157,7 @@ export class LogSyncer implements DiskCompletion {
       if (step.kind === "data") {
         segment.file.sync(this);
       } else if (step.kind === "announcement") {
-        (this.log.endSlot as LogSlots).whenAnnounced(() => this.onStepDone(null));
+        this.log.writer.announcer.whenDurable(() => this.onStepDone(null));
       } else if (step.kind === "directory" || step.kind === "names") {
         this.context.ports.disk.syncDirectory(step.path, this);
       } else {

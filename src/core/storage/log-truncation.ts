@@ -231,6 +231,7 @@ export class Truncation implements DiskCompletion {
       removeFile(log.context.ports.disk, truncationMarkerPath(log), "marker");
       if (log.damage === null) removeDamageFile(log);
       log.noteEnd();
+      log.writer.announcer.onTruncated(log.logEndOffset);
       // Commits of the journal that began before the truncation no longer count.
       if (log.journal !== null) log.syncer.request(log.logEndOffset);
     }

@@ -1,5 +1,6 @@
 import { type DiskCompletion, DiskError, type TurnTask } from "../ports/index.ts";
 import { TRUNCATION_FILE } from "./files/file-names.ts";
+import { type AnnouncedLog, LogAnnouncer } from "./inventory/log-announcer.ts";
 import type { LogSlots } from "./inventory/written-ends.ts";
 import { type JournalUser, JournalWriter } from "./journal/journal-writer.ts";
 import type { LogContext } from "./log-context.ts";
@@ -8,7 +9,7 @@ import type { TailEntry } from "./memory-tail.ts";
 import type { Segment } from "./segment.ts";
 
 /** The part of `Log` that the writer uses. */
-export interface WriterOwner extends JournalUser {
+export interface WriterOwner extends JournalUser, AnnouncedLog {
   readonly syncer: LogSyncer;
   readonly endSlot: LogSlots | null;
   onWritten(end: number, isJournaled: boolean): void;
@@ -23,6 +24,7 @@ const MAX_WRITE_BYTES = 8388608;
  * together, unless another write is in progress. `logEndOffset` relies on this order.
  */
 export class LogWriter implements TurnTask, DiskCompletion {
+  readonly announcer: LogAnnouncer;
   private readonly log: WriterOwner;
   private readonly context: LogContext;
   // These arrays are reused. With many logs, a new one would live long enough to burden the garbage collector.
@@ -46,7 +48,8 @@ export class LogWriter implements TurnTask, DiskCompletion {
   constructor(log: WriterOwner, context: LogContext) {
     this.log = log;
     this.context = context;
-    this.journal = new JournalWriter(log);
+    this.announcer = new LogAnnouncer(log);
+    this.journal = new JournalWriter(log, this.announcer);
   }
 
   get isIdle(): boolean {
@@ -134,9 +137,9 @@ export class LogWriter implements TurnTask, DiskCompletion {
     this.writingTruncations = this.log.truncations;
     try {
       segment.truncateExcess();
+      this.announcer.announceBatches();
       if (segment.writtenBytes === 0) {
-        this.log.endSlot?.noteFirstBatch(segment.baseOffset, segment.firstCrc, true);
-        if (segment.baseOffset === 0) this.log.endSlot?.announce();
+        this.log.endSlot?.noteFirstBatch(segment.baseOffset, segment.firstCrc);
         // Nothing else notices the loss of an empty file, which this write would create again.
         segment.nameDirty ||= !this.context.ports.disk.exists(segment.path);
       }

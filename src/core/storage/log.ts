@@ -442,7 +442,7 @@ export class Log implements LocalLog {
 
   /** Notes outside of the log's own files how far this replica may have acknowledged records. See `WrittenEnds`. */
   noteEnd(atTurnEnd = false): void {
-    const { endSlot, isTruncating, logEndOffset, appendEndOffset } = this;
+    const { endSlot, isTruncating, logEndOffset } = this;
     if (endSlot === null || this.failure !== null) return;
     // After a start, `durableOffset` is below the previous run's note until the log has been synced.
     const durableEnd = Math.min(logEndOffset, Math.max(this.durableOffset, endSlot.notedOffset));
@@ -451,7 +451,7 @@ export class Log implements LocalLog {
     const isRestarting = isTruncating && logEndOffset <= this.segments.first.baseOffset;
     endSlot.note(isRestarting ? 0 : end, this.epochs.latestEpoch, storedGapsEnd(this), atTurnEnd);
     const { baseOffset, firstCrc } = this.activeSegment;
-    endSlot.noteFirstBatch(baseOffset, !isTruncating && logEndOffset > baseOffset ? firstCrc : -1, appendEndOffset > 0);
+    endSlot.noteFirstBatch(baseOffset, !isTruncating && logEndOffset > baseOffset ? firstCrc : -1);
   }
 
   notifyFlushed(): void {

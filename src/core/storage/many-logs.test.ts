@@ -63,7 +63,7 @@ test("a trickle of records does not rewrite a log's idle producers, which a rest
   for (const producerId of [0, 5009]) assert.equal(reopened.appendAsLeader(sendAs(producerId), 0).isDuplicate, true);
 });
 
-const ENDS = "/data/holdfast.ends";
+const ANNOUNCEMENTS = "/data/holdfast.announcements";
 
 function emptyDurableLogs(count: number) {
   const ports = new TestPorts();
@@ -75,7 +75,7 @@ function emptyDurableLogs(count: number) {
   const firstWrite = (): string[] => {
     const operations: string[] = [];
     ports.disk.fail = (name, path) => {
-      if (/^sync|Atomically/.test(name) && path !== ENDS) operations.push(name);
+      if (/^sync|Atomically/.test(name) && path !== ANNOUNCEMENTS) operations.push(name);
       return null;
     };
     appendTexts(logs[count - 1], "first");
@@ -99,32 +99,85 @@ test("a first record is synced together with its announcement, and is durable on
   appendTexts(logs[0], "first");
   ports.loop.endTurn();
   const [announcement] = ports.disk.waiting.splice(0, 1);
-  assert.deepEqual([announcement.name, announcement.path], ["sync", ENDS]);
+  assert.deepEqual([announcement.name, announcement.path], ["sync", ANNOUNCEMENTS]);
   ports.settle();
   assert.deepEqual([logs[0].activeSegment.dirty, logs[0].durableOffset], [false, 0]);
   announcement.run();
   assert.equal(logs[0].durableOffset, 1);
 });
 
+test("a journaled record of a new epoch is durable only after its announcement, and later ones need none", () => {
+  const { ports, log } = openLog({}, { flushAfterWrite: true });
+  for (const text of ["synced", "journaled"]) {
+    appendTexts(log, text);
+    ports.settle();
+  }
+  log.appendAsLeader(batchOf(["announced"]), 1);
+  ports.loop.endTurn();
+  const [announcement] = ports.disk.waiting.splice(0, 1);
+  assert.equal(announcement.path, ANNOUNCEMENTS);
+  ports.settle();
+  assert.equal(log.durableOffset, 2);
+  announcement.run();
+  assert.deepEqual([log.durableOffset, log.flushedOffset], [3, 1]);
+  log.appendAsLeader(batchOf(["next"]), 1);
+  ports.loop.endTurn();
+  assert.ok(ports.disk.waiting.every(({ path }) => path !== ANNOUNCEMENTS));
+});
+
+test("the file of announcements stops growing, and a power loss keeps the epochs that reuse its slots", () => {
+  const opened = openLog({}, { flushAfterWrite: true, journalBytes: 0 });
+  const { ports, log } = opened;
+  const epochs = 3000;
+  for (let epoch = 0; epoch < epochs; epoch++) {
+    if (epoch % 100 === 0) for (let tick = 0; tick < 3; tick++) ports.advance(2000);
+    log.appendAsLeader(batchOf(["x"]), epoch);
+    ports.settle();
+  }
+  assert.ok(ports.disk.readFile(ANNOUNCEMENTS).length < 50_000);
+  assert.equal(reopenAfterCrash(opened, {}, {}, true).log.logEndOffset, epochs);
+});
+
+for (const writer of ["an earlier release", "Apache Kafka"]) {
+  test(`the epochs that ${writer} has written before a crash need no announcements`, () => {
+    const opened = openLog();
+    const { ports, manager, log } = opened;
+    if (writer === "an earlier release") log.writer.announcer.from = Number.POSITIVE_INFINITY;
+    ports.settle();
+    manager.checkpointNow();
+    for (const epoch of [0, 1]) log.appendAsLeader(batchOf(["x"]), epoch);
+    ports.settle();
+    if (writer === "Apache Kafka") {
+      ports.disk.remove(ANNOUNCEMENTS);
+      const emptyIndex = new Uint8Array(DEFAULT_LOG_CONFIG.segmentIndexBytes);
+      ports.disk.writeFileAtomicallySync(log.activeSegment.offsetIndex.path, emptyIndex);
+    }
+    const first = reopenAfterCrash(opened, {}, {}, true);
+    first.ports.settle();
+    const second = reopenAfterCrash(first, {}, {}, true);
+    assert.deepEqual([first.log.logEndOffset, second.log.logEndOffset], [2, 2]);
+  });
+}
+
 test("a log that is emptied during its announcement needs another one", () => {
   const { ports, logs } = emptyDurableLogs(1);
   const { waiting } = ports.disk;
-  const takeSyncOfEnds = () =>
+  const takeAnnouncement = () =>
     waiting.splice(
-      waiting.findIndex(({ path }) => path === ENDS),
+      waiting.findIndex(({ path }) => path === ANNOUNCEMENTS),
       1,
     )[0];
   ports.settle();
   appendTexts(logs[0], "first");
   ports.loop.endTurn();
-  const outdated = takeSyncOfEnds();
+  const outdated = takeAnnouncement();
   ports.settle();
   logs[0].truncateTo(0, "diverged");
   appendTexts(logs[0], "second");
   ports.settle();
   outdated.run();
-  const current = takeSyncOfEnds();
-  assert.equal(current.path, ENDS);
+  const current = takeAnnouncement();
+  assert.equal(current.path, ANNOUNCEMENTS);
   ports.settle();
   assert.equal(logs[0].durableOffset, 0);
   current.run();

@@ -1,6 +1,6 @@
 import { isStrayDirectoryName } from "../../core/storage/files/file-names.ts";
+import { ANNOUNCEMENTS_FILE } from "../../core/storage/inventory/announcement-file.ts";
 import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.ts";
-import { WRITTEN_ENDS_FILE } from "../../core/storage/inventory/written-ends.ts";
 import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.ts";
 import { DATA_DIRECTORIES } from "../data-directories.ts";
 import type { SimNode } from "../sim-node.ts";
@@ -29,7 +29,7 @@ export class DamageChecker {
   /** Names of the folders in which a fault has changed files. */
   private readonly hitFolders = new Set<string>();
   private isEverythingHit = false;
-  private areEndsHit = false;
+  private areAnnouncementsHit = false;
   private removals: Removal[] = [];
 
   constructor(node: SimNode) {
@@ -42,7 +42,7 @@ export class DamageChecker {
     for (const path of paths) {
       const [, directory, name] = path.split("/");
       if (name === undefined || name === JOURNAL_FOLDER) this.isEverythingHit = true;
-      else if (name === WRITTEN_ENDS_FILE) this.areEndsHit = true;
+      else if (name === ANNOUNCEMENTS_FILE) this.areAnnouncementsHit = true;
       else if (name === INVENTORY_FILE) this.hitSwitchedLogs(`/${directory}`);
       else this.hitFolders.add(name.replace(FUTURE_SUFFIX, ""));
     }
@@ -57,15 +57,14 @@ export class DamageChecker {
     }
   }
 
-  /** A file of ends that has gone back in time denies a new log's first records, so the broker must set them aside. */
+  /** A start sets a log aside from a batch whose announcement is lost. */
   onLoaded({ name }: PartitionChecker, log: LogProbe): void {
-    const isDenied = log.damage !== null || log.recovery.truncatedFrom === 0;
-    if (this.areEndsHit && isDenied && log.logEndOffset === log.logStartOffset) this.hitFolders.add(name);
+    if (this.areAnnouncementsHit && log.recovery.flaw === "unannounced") this.hitFolders.add(name);
   }
 
   onRecovered(): void {
     this.hitFolders.clear();
-    this.areEndsHit = false;
+    this.areAnnouncementsHit = false;
     this.isEverythingHit = false;
   }
 

@@ -24,7 +24,7 @@ export interface LogProbe {
   readonly appendEndOffset: number;
   readonly logEndOffset: number;
   readonly durableOffset: number;
-  readonly recovery: { readonly journalBytes: number; readonly truncatedFrom?: number };
+  readonly recovery: { readonly journalBytes: number; readonly flaw?: string };
   /** First offset at which durable records are damaged or missing; null if there is none. */
   readonly damage: { readonly offset: number; readonly detail: string } | null;
   /** Ranges inside the log that the broker knows to be damaged, and has not repaired yet. */

@@ -182,6 +182,8 @@ export class LogCheckpointer {
   private *writeRecoveryPointsInSlices(directory: LogDirectory): Task {
     const lines = new RecoveryLines();
     const logsPerSlice = this.ports.smallSizes === undefined ? LOGS_PER_SLICE : 8;
+    const { announcements } = directory;
+    const { count } = announcements;
     this.unfinished.add(directory);
     for (const [index, log] of [...this.logs.logsIn(directory)].entries()) {
       if (index > 0 && index % logsPerSlice === 0) yield* this.sleep(0);
@@ -189,7 +191,7 @@ export class LogCheckpointer {
       lines.add(log);
     }
     this.unfinished.delete(directory);
-    lines.writeTo(directory, null);
+    lines.writeTo(directory, null, () => announcements.release(count, lines.listedPoints));
   }
 
   /** Raises the points of all logs, and returns the logs with unsaved changes. */

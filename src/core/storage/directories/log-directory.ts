@@ -5,6 +5,7 @@ import { removeFile } from "../deletion/files.ts";
 import { asciiBytes, type OffsetCheckpoint, readOffsetCheckpoint } from "../files/checkpoint-file.ts";
 import { CheckpointWriter } from "../files/checkpoint-writer.ts";
 import { type IdentifiedContent, writeIdentified, writeIdentifiedNow } from "../files/identified-write.ts";
+import { AnnouncementFile, logKeyOf } from "../inventory/announcement-file.ts";
 import {
   encodeInventory,
   formatListedLog,
@@ -12,6 +13,7 @@ import {
   type Inventory,
   type ListedLog,
 } from "../inventory/inventory.ts";
+import { wasAnnounced } from "../inventory/log-announcer.ts";
 import { WrittenEnds } from "../inventory/written-ends.ts";
 import { JOURNAL_FOLDER } from "../journal/journal-format.ts";
 import type { LoadOptions } from "../loading/load-plan.ts";
@@ -40,6 +42,8 @@ export interface LogRecord extends LoadOptions {
   readonly highWatermark: number;
   readonly cleanedOffset: number;
 }
+
+export type DirectoryErrorHandler = (directory: LogDirectory, error: DiskError, duringSync: boolean) => void;
 
 const NEW_LOG: ListedLog = {
   topic: "",
@@ -72,6 +76,7 @@ export class LogDirectory {
    * metadata shows that the log is not needed. Until then, each new inventory repeats it.
    */
   listedLogs = new Map<string, ListedLog>();
+  readonly announcements: AnnouncementFile;
   readonly endsFile: WrittenEnds;
   /** The ends of this directory's logs. If there are several directories, the next one keeps them. */
   ends: WrittenEnds;
@@ -109,12 +114,13 @@ export class LogDirectory {
   private readonly ports: Ports;
   private lock: DiskLock | null = null;
 
-  constructor(ports: Ports, path: string, onError: (directory: LogDirectory, error: DiskError) => void) {
+  constructor(ports: Ports, path: string, onError: DirectoryErrorHandler) {
     this.ports = ports;
     this.path = path;
     this.endsFile = new WrittenEnds(ports.disk, path);
     this.ends = this.endsFile;
-    const failed = (error: DiskError): void => onError(this, error);
+    const failed = (error: DiskError): void => onError(this, error, false);
+    this.announcements = new AnnouncementFile(ports.disk, path, (error) => onError(this, error, true));
     this.stampFile = new CheckpointWriter(ports.disk, `${path}/${VERSION_STAMP}`, failed);
     this.epochFile = new CheckpointWriter(ports.disk, `${path}/${BROKER_EPOCH}`, failed);
     this.recoveryPointFile = new CheckpointWriter(ports.disk, `${path}/${RECOVERY_POINTS}`, failed);
@@ -177,6 +183,7 @@ export class LogDirectory {
     this.brokerEpoch = run.brokerEpoch;
     this.previousBrokerEpoch = keepsBrokerEpoch ? run.brokerEpoch : -1;
     this.endsFile.load(usesEnds);
+    this.announcements.load();
     if (usesInventory && inventory !== null) this.listedLogs = inventory.logs;
     else {
       this.recoveryPoints = this.readOffsets(RECOVERY_POINTS);
@@ -198,13 +205,16 @@ export class LogDirectory {
     const { stop, listing, usesInventory, usesWrittenPoints, rewritesRecords } = this.verdict;
     const listed = this.listedLogs.get(name);
     const knownEnd = this.ends.endOf(topicId, partition) ?? undefined;
+    const announcements = this.announcements.of(logKeyOf(topicId, partition));
     const common = {
+      announcements,
       clean: stop === "clean",
       syncFailed: stop === "sync-failed",
       mustRewrite: rewritesRecords,
       knownEnd,
     };
     if (listed === undefined) {
+      const announcedFrom = wasAnnounced(announcements) ? 0 : undefined;
       return {
         ...common,
         recoveryPoint: this.recoveryPoints.get(name) ?? 0,
@@ -214,17 +224,11 @@ export class LogDirectory {
         highWatermark: this.highWatermarks.get(name) ?? 0,
         cleanedOffset: this.cleanedOffsets.get(name) ?? 0,
         // A log that the inventory does not list yet is new, so it was written by this release.
-        listed: usesInventory && stop !== "clean" ? { ...NEW_LOG, topicId, partition } : undefined,
+        listed: usesInventory && stop !== "clean" ? { ...NEW_LOG, topicId, partition, announcedFrom } : undefined,
       };
     }
     const writtenPoint = usesWrittenPoints ? listed.writtenPoint : -1;
-    const isEmpty = isListedAsEmpty(listed) && this.hasStayedEmpty(listed) && listed.topicId === topicId;
-    return { ...listed, ...common, writtenPoint, listed, isEmpty };
-  }
-
-  /** Returns whether a log has had no durable record since the inventory listed it as empty. */
-  private hasStayedEmpty({ topicId, partition, mayBeForeign }: ListedLog): boolean {
-    return mayBeForeign !== true && this.ends.isUnwritten(this.id, topicId, partition);
+    return { ...listed, ...common, writtenPoint, listed };
   }
 
   private readOffsets(name: string): OffsetCheckpoint {
@@ -266,6 +270,7 @@ export class LogDirectory {
       this.brokerEpoch = -1;
     }
     const { stop, usesInventory, usesWrittenPoints, isUnverified } = this.verdict;
+    if (stop !== "clean") this.announcements.rewrite();
     if (!usesInventory) {
       removeFile(disk, `${this.path}/${INVENTORY_FILE}`, "marker");
       done();
@@ -276,9 +281,6 @@ export class LogDirectory {
       const writtenPoint = usesWrittenPoints ? log.writtenPoint : Math.min(log.writtenPoint, log.recoveryPoint);
       this.listedLogs.set(name, { ...log, writtenPoint, isUnverified: log.isUnverified || isUnverified });
     }
-    // The new file of ends will not show that such a log was written, and nothing says with which batch it began.
-    for (const [name, log] of stop === "clean" ? [] : this.listedLogs)
-      if (isListedAsEmpty(log) && !this.hasStayedEmpty(log)) this.listedLogs.set(name, { ...log, mayBeForeign: true });
     // This turn has already read the inventory, which is slow if it is large.
     const onTimer = (): void => {
       if (this.lock !== null && this.online) this.writeInventory("", done);
@@ -380,11 +382,8 @@ export class LogDirectory {
 
   release(): void {
     this.endsFile.close();
+    this.announcements.close();
     this.lock?.release();
     this.lock = null;
   }
-}
-
-function isListedAsEmpty({ recoveryPoint, writtenPoint, durablePoint = 0, segments }: ListedLog): boolean {
-  return Math.max(recoveryPoint, writtenPoint, durablePoint) <= 0 && segments.every(({ seal }) => seal.size === 0);
 }

@@ -1,7 +1,7 @@
 import { DiskError, type Ports } from "../../ports/index.ts";
 import { StorageError } from "../storage-error.ts";
 import type { DirectoryUser } from "./directory-owner.ts";
-import { LogDirectory } from "./log-directory.ts";
+import { type DirectoryErrorHandler, LogDirectory } from "./log-directory.ts";
 
 /**
  * Opens a node's log directories. One that cannot be used stays offline, so that the node can serve
@@ -12,7 +12,7 @@ export function openDirectories(
   paths: readonly string[],
   requiredPath: string,
   user: DirectoryUser,
-  onError: (directory: LogDirectory, error: DiskError) => void,
+  onError: DirectoryErrorHandler,
 ): LogDirectory[] {
   const opened: LogDirectory[] = [];
   const failures: StorageError[] = [];

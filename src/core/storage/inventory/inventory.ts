@@ -45,6 +45,8 @@ export interface ListedLog extends StoredGaps {
   readonly lostEnd?: number;
   /** See `LogSegments.mayBeForeign`; absent if false. */
   readonly mayBeForeign?: boolean;
+  /** See `LogAnnouncer.from`; absent if the log announces nothing, as in earlier releases. */
+  readonly announcedFrom?: number | undefined;
   readonly epochs: readonly EpochEntry[];
   readonly segments: readonly ListedSegment[];
 }
@@ -77,7 +79,7 @@ export const UNLISTED_GAP = -2;
 const VERSION = "1";
 const SEAL_NUMBERS = 10;
 
-/** Formats the lines of a log: `log …`, `epochs …`, `durable …`, `unconfirmed`, `compaction …`, then `segment …`, `landmark …` and `modified …` for each segment. */
+/** Formats the lines of a log: `log …`, `epochs …`, `durable …`, `unconfirmed`, `announced …`, `compaction …`, then `segment …`, `landmark …` and `modified …` for each segment. */
 export function formatListedLog(log: ListedLog): string {
   // Joining gives one flat string. Thousands of concatenated ones would keep the garbage collector busy.
   const lines = [
@@ -88,6 +90,7 @@ export function formatListedLog(log: ListedLog): string {
   ];
   if (log.durablePoint !== undefined) lines.push(`durable ${log.durablePoint}`);
   if (log.mayBeForeign === true) lines.push("unconfirmed");
+  if (log.announcedFrom !== undefined) lines.push(`announced ${log.announcedFrom}`);
   if (log.compaction !== undefined) {
     const { cleanBelow, forgottenBelow, markersForgottenBelow } = log.compaction;
     lines.push(`compaction ${cleanBelow} ${forgottenBelow} ${markersForgottenBelow}`);
@@ -150,6 +153,8 @@ export function decodeInventory(bytes: Uint8Array): Inventory | null {
       logs.set(name, { ...(logs.get(name) as ListedLog), durablePoint: Number(words[1]) });
     } else if (words[0] === "unconfirmed") {
       logs.set(name, { ...(logs.get(name) as ListedLog), mayBeForeign: true });
+    } else if (words[0] === "announced") {
+      logs.set(name, { ...(logs.get(name) as ListedLog), announcedFrom: Number(words[1]) });
     } else if (words[0] === "compaction") {
       const [, cleanBelow, forgottenBelow, markersForgottenBelow] = words.map(Number);
       const compaction = { cleanBelow, forgottenBelow, markersForgottenBelow };

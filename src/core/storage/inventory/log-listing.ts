@@ -35,6 +35,7 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
     isUnverified: log.isUnverified,
     ...(log.damage !== null && { lostEnd: log.damage.expectedEnd }),
     ...(log.segments.mayBeForeign && { mayBeForeign: true }),
+    ...(log.writer.announcer.isActive && { announcedFrom: log.writer.announcer.from }),
     // No start can read the epochs of remote records from its segments.
     epochs: log.epochs.entries.filter(({ startOffset }) => startOffset < Math.max(end, log.localLogStartOffset)),
     segments,

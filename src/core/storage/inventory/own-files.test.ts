@@ -84,7 +84,7 @@ test("a damaged file of written ends gives the right end or none, and a reboot v
     disk.makeDirectory("/data");
     const written = new WrittenEnds(disk, "/data");
     written.open(loop);
-    written.activate(randomUuid(random));
+    written.activate();
     const topicId = randomUuid(random);
     const ends = [0, 1, 2].map(() => ({ offset: 1 + random.below(2 ** 50), epoch: random.below(9), gapsEnd: seed }));
     for (const [partition, end] of ends.entries())

@@ -19,11 +19,10 @@ export const WRITTEN_ENDS_FILE: string = OWN_FILES.ends.name;
 
 /**
  * A slot has a checksum, two hashes that identify the log, an epoch and two offsets. The first
- * slot identifies the boot and the file instead, and the directory whose logs it announces. Each log has a second slot,
- * with the base offset and the first CRC of its active segment, and 1 if the log has any records.
+ * slot identifies the boot and the file instead. Each log has a second slot, with the base offset and the first
+ * CRC of its active segment.
  */
 const SLOT_BYTES = 32;
-const DIRECTORY_AT = 12;
 /** The changes of one turn within this many bytes are written together. */
 const PAGE_BYTES = 32768;
 
@@ -44,17 +43,11 @@ export interface WrittenEnd {
  * The file in which a log directory notes the end of each log in every turn that writes it. The inventory lags
  * by seconds, so without this file a killed broker would not notice that its last records were
  * lost. A higher end is not synced, so a log may go beyond its note. A lower one is, so a log that falls short of
- * its note has lost records. The ends are used only until the operating system restarts. But a log's slot is synced
- * along with its first write, so even a later boot or a copy can tell that a log has had no durable records.
+ * its note has lost records. The ends are used only until the operating system restarts.
  */
 export class WrittenEnds implements TurnTask, DiskCompletion {
   /** Whether the file was written during this boot. */
   isCurrent = false;
-  /**
-   * The keys of the slots that showed records in the previous run's file; null if it was cut or had a bad slot, so that
-   * a missing key means nothing.
-   */
-  private previous: { readonly directory: number; readonly keys: ReadonlySet<string> } | null = null;
   private readonly disk: Disk;
   private readonly directory: string;
   private readonly path: string;
@@ -67,9 +60,8 @@ export class WrittenEnds implements TurnTask, DiskCompletion {
   private contents: Uint8Array = new Uint8Array(0);
   /** The range that has changed in each page, by the page's number. */
   private readonly changed = new Map<number, { from: number; to: number }>();
-  /** The callbacks that wait for the running sync, and for the one that must follow it; null if there is no such sync. */
-  private syncing: (() => void)[] | null = null;
-  private nextSync: (() => void)[] | null = null;
+  private isSyncing = false;
+  private needsSync = false;
 
   constructor(disk: Disk, directory: string) {
     this.disk = disk;
@@ -77,28 +69,20 @@ export class WrittenEnds implements TurnTask, DiskCompletion {
     this.path = `${directory}/${WRITTEN_ENDS_FILE}`;
   }
 
-  /** Reads which logs an earlier process wrote and, if `usesEnds`, the ends that it noted during this boot. Throws DiskError. */
+  /** Reads the ends that an earlier process noted during this boot, if `usesEnds`. Throws DiskError. */
   load(usesEnds: boolean): void {
-    const bytes = readBytes(this.disk, this.path);
+    const bytes = usesEnds ? readBytes(this.disk, this.path) : null;
     if (bytes === null) return;
     const isNamed = (identity: string): boolean => keyAt(bytes, 0) === keyOf(this.headName(identity));
-    this.isCurrent = usesEnds && (this.isAdopted(bytes) || originOf(this.disk, this.path, isNamed) !== "copy");
-    const size = bytes.length - (bytes.length % SLOT_BYTES);
-    let isFlawed = size < bytes.length || keyAt(bytes, 0) === null;
-    const keys = new Set<string>();
-    for (let at = SLOT_BYTES; at < size; at += SLOT_BYTES) {
-      const key = keyAt(bytes, at);
-      const slot = bytes.subarray(at, at + SLOT_BYTES);
-      isFlawed ||= key === null && slot.some((byte) => byte !== 0);
-      if (key !== null && (readInt64(slot, 16) > 0 || readInt64(slot, 24) > 0)) keys.add(key);
-      if (!this.isCurrent) continue;
-      if (key === null) this.freePositions.push(at);
-      else this.slots.set(key, new EndSlot(this, at, Uint8Array.from(slot)));
-    }
-    if (!isFlawed) this.previous = { directory: readInt32(bytes, DIRECTORY_AT), keys };
+    this.isCurrent = this.isAdopted(bytes) || originOf(this.disk, this.path, isNamed) !== "copy";
     if (!this.isCurrent) return;
     this.contents = Uint8Array.from(bytes);
-    this.size = size;
+    this.size = bytes.length - (bytes.length % SLOT_BYTES);
+    for (let at = SLOT_BYTES; at < this.size; at += SLOT_BYTES) {
+      const key = keyAt(bytes, at);
+      if (key === null) this.freePositions.push(at);
+      else this.slots.set(key, new EndSlot(this, at, Uint8Array.from(bytes.subarray(at, at + SLOT_BYTES))));
+    }
   }
 
   /** Returns whether `adoptCopy` has written the file during this boot. Throws DiskError. */
@@ -113,13 +97,9 @@ export class WrittenEnds implements TurnTask, DiskCompletion {
     this.file = this.disk.open(this.path, true);
   }
 
-  /**
-   * Lets the next start believe the file about the logs of the directory with this id. Its inventory must already say
-   * which logs an earlier file had lost.
-   */
-  activate(directoryId: Uuid): void {
-    this.write(newHead(this.headName(this.file?.identity?.() ?? ""), tagOf(directoryId)), 0);
-    this.sync();
+  /** Lets the next start believe the file. The inventory must already say which logs an earlier file had lost. */
+  activate(): void {
+    this.write(newSlot(this.headName(this.file?.identity?.() ?? "")), 0);
   }
 
   private headName(identity: string): string {
@@ -131,13 +111,6 @@ export class WrittenEnds implements TurnTask, DiskCompletion {
     const [end, first] = namesOf(topicId, partition).map((name) => this.slots.get(keyOf(name))?.end);
     if (end === undefined || first === undefined || first.offset === 0) return end ?? null;
     return { ...end, firstBatch: { segment: first.offset - 1, crc: first.epoch >>> 0 } };
-  }
-
-  /** Returns whether the previous run's file shows that a log of this directory had no durable records. */
-  isUnwritten(directoryId: Uuid, topicId: Uuid, partition: number): boolean {
-    const { previous } = this;
-    if (previous?.directory !== tagOf(directoryId)) return false;
-    return !namesOf(topicId, partition).some((name) => previous.keys.has(keyOf(name)));
   }
 
   /** Returns the slots in which a log notes its end. */
@@ -175,25 +148,17 @@ export class WrittenEnds implements TurnTask, DiskCompletion {
     this.sync();
   }
 
-  /** Calls `done` once the slots that were written so far are durable, or the file is gone. */
-  sync(done: () => void = () => {}): void {
-    this.nextSync ??= [];
-    this.nextSync.push(done);
-    if (this.syncing === null) this.startSync();
-  }
-
-  private startSync(): void {
-    this.syncing = this.nextSync;
-    this.nextSync = null;
-    if (this.syncing === null) return;
-    if (this.file === null) this.onDiskDone(null);
-    else this.file.sync(this);
+  private sync(): void {
+    this.needsSync = this.isSyncing;
+    if (this.isSyncing || this.file === null) return;
+    this.isSyncing = true;
+    this.file.sync(this);
   }
 
   onDiskDone(error: DiskError | null): void {
+    this.isSyncing = false;
     if (error !== null && this.file !== null) this.giveUp();
-    for (const done of this.syncing ?? []) done();
-    this.startSync();
+    if (this.needsSync) this.sync();
   }
 
   write(slot: Uint8Array, position: number, atTurnEnd = false): void {
@@ -257,7 +222,7 @@ export class WrittenEnds implements TurnTask, DiskCompletion {
     const bytes = readBytes(this.disk, this.path);
     if (bytes === null || bytes.length < SLOT_BYTES) return;
     const copy = Uint8Array.from(bytes);
-    copy.set(newHead(this.disk.bootId(), keyAt(bytes, 0) === null ? 0 : readInt32(bytes, DIRECTORY_AT)));
+    copy.set(newSlot(this.disk.bootId()));
     this.disk.writeFileAtomicallySync(this.path, copy);
   }
 }
@@ -268,9 +233,6 @@ export class LogSlots {
   private readonly first: EndSlot;
   /** What `first` was last given, which spares most writes a look at it. */
   private notedFirst = -1;
-  private hadRecords = false;
-  /** The callbacks that wait for the sync of `announce`; null unless it is running. */
-  private waiting: (() => void)[] | null = null;
 
   constructor(end: EndSlot, first: EndSlot) {
     this.end = end;
@@ -285,33 +247,11 @@ export class LogSlots {
     this.end.note(offset, epoch, gapsEnd, atTurnEnd);
   }
 
-  /** Begins to record durably that the log is being written. Until that ends, a start may drop its records. */
-  announce(): void {
-    const waiting: (() => void)[] = [];
-    this.waiting = waiting;
-    this.first.save(() => {
-      // A truncation may have withdrawn this announcement, and a later write made another.
-      if (this.waiting === waiting) this.waiting = null;
-      for (const done of waiting) done();
-    });
-  }
-
-  get isAnnouncing(): boolean {
-    return this.waiting !== null;
-  }
-
-  whenAnnounced(done: () => void): void {
-    if (this.waiting === null) done();
-    else this.waiting.push(done);
-  }
-
-  /** Notes the first CRC of the active segment, which is −1 if it is not settled, and whether the log has records. */
-  noteFirstBatch(segment: number, crc: number, hasRecords: boolean): void {
+  /** Notes the first CRC of the active segment, which is −1 if it is not settled. */
+  noteFirstBatch(segment: number, crc: number): void {
     const noted = crc < 0 ? 0 : segment + 1;
-    if (noted !== this.notedFirst || hasRecords !== this.hadRecords)
-      this.first.note(noted, crc | 0, Number(hasRecords), false);
+    if (noted !== this.notedFirst) this.first.note(noted, crc | 0, 0, false);
     this.notedFirst = noted;
-    this.hadRecords = hasRecords;
   }
 }
 
@@ -334,11 +274,6 @@ class EndSlot {
     return { offset: this.offset, epoch: readInt32(this.bytes, 12), gapsEnd: readInt64(this.bytes, 24) };
   }
 
-  save(done: () => void): void {
-    this.file.write(this.bytes, this.position);
-    this.file.sync(done);
-  }
-
   /** Notes the log's end. */
   note(offset: number, epoch: number, gapsEnd: number, atTurnEnd: boolean): void {
     const { bytes, offset: noted } = this;
@@ -359,18 +294,6 @@ function newSlot(name: string): Uint8Array {
   writeInt32(bytes, 8, checksum(text.reverse()));
   writeInt32(bytes, 0, checksum(bytes, 4));
   return bytes;
-}
-
-function newHead(name: string, directoryTag: number): Uint8Array {
-  const bytes = newSlot(name);
-  writeInt32(bytes, DIRECTORY_AT, directoryTag);
-  writeInt32(bytes, 0, checksum(bytes, 4));
-  return bytes;
-}
-
-/** The tag is never 0, which earlier builds have there. They did not sync a slot with the first write. */
-function tagOf(directoryId: Uuid): number {
-  return checksum(asciiBytes(directoryId)) | 1;
 }
 
 function namesOf(topicId: Uuid, partition: number): string[] {

@@ -1,5 +1,6 @@
 import { ZERO_UUID } from "../../base/uuid.ts";
 import { lastBatchAt, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.ts";
+import type { LogAnnouncer } from "../inventory/log-announcer.ts";
 import type { LocalLog } from "../local-log.ts";
 import type { Journal, JournalEntry, JournaledLog } from "./journal.ts";
 import { type BatchEnd, encodeLogName } from "./journal-format.ts";
@@ -18,13 +19,15 @@ export interface JournalUser extends LocalLog, JournaledLog {
  */
 export class JournalWriter {
   private readonly log: JournalUser;
+  private readonly announcer: LogAnnouncer;
   private name: Uint8Array | null = null;
   /** The end of the previous write, and the value of `Log.truncations` then; −1 if it was not offered. */
   private lastOffset = 0;
   private lastEpoch = 0;
   private lastTruncations = -1;
 
-  constructor(log: JournalUser) {
+  constructor(log: JournalUser, announcer: LogAnnouncer) {
+    this.announcer = announcer;
     this.log = log;
   }
 
@@ -45,7 +48,9 @@ export class JournalWriter {
     this.lastEpoch = partitionLeaderEpoch(batches, at);
     this.lastTruncations = truncations;
     this.name ??= encodeLogName(log.topicId, log.partition);
-    return continues && journal.add(new Write(log, previous, this.lastOffset), this.name, chunks, length);
+    return (
+      continues && journal.add(new Write(log, this.announcer, previous, this.lastOffset), this.name, chunks, length)
+    );
   }
 }
 
@@ -53,9 +58,11 @@ class Write implements JournalEntry {
   readonly log: JournalUser;
   readonly previous: BatchEnd;
   readonly endOffset: number;
+  private readonly announcer: LogAnnouncer;
   private readonly truncations: number;
 
-  constructor(log: JournalUser, previous: BatchEnd, endOffset: number) {
+  constructor(log: JournalUser, announcer: LogAnnouncer, previous: BatchEnd, endOffset: number) {
+    this.announcer = announcer;
     this.log = log;
     this.previous = previous;
     this.endOffset = endOffset;
@@ -63,6 +70,11 @@ class Write implements JournalEntry {
   }
 
   onCommitted(): void {
+    if (this.announcer.isSyncing) this.announcer.whenDurable(() => this.onDurable());
+    else this.onDurable();
+  }
+
+  private onDurable(): void {
     const { log } = this;
     // After a truncation, these offsets may belong to other records. The truncation syncs what remains.
     if (log.failure === null && log.truncations === this.truncations)

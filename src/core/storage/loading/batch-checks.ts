@@ -11,6 +11,7 @@ import {
 } from "../../protocol/records/batch.ts";
 import { checksum } from "../files/checksum.ts";
 import { BAD_CRC, type Flaw, type FlawKind, FOREIGN_FILE, wrongEpoch, wrongOffset } from "../flaw.ts";
+import { headerChecksum } from "../inventory/announcement-file.ts";
 import { MAX_RELATIVE_OFFSET, type Segment } from "../segment.ts";
 import type { LoadPlan } from "./load-plan.ts";
 import { readHeader } from "./stored-segments.ts";
@@ -51,10 +52,6 @@ const BATCH_CASES: readonly BatchCase[] = [
     flaw: () => ({ kind: "after-clean-end", text: "a batch follows the end at which the broker stopped" }),
   },
   {
-    applies: ({ nextOffset, plan }) => nextOffset === 0 && plan.options.isEmpty === true,
-    flaw: () => ({ kind: "foreign-file", text: "the log was empty, and no write to it was recorded" }),
-  },
-  {
     applies: ({ first, nextOffset }) => first < nextOffset,
     flaw: ({ first, nextOffset }) => ({
       kind: "overlap",
@@ -74,6 +71,10 @@ const BATCH_CASES: readonly BatchCase[] = [
   {
     applies: (batch) => batch.epoch !== -1 && (contradictsKnownEpochs(batch) || isSpike(batch) || isUnelected(batch)),
     flaw: ({ epoch }) => wrongEpoch(epoch),
+  },
+  {
+    applies: isUnannounced,
+    flaw: () => ({ kind: "unannounced", text: "a batch that begins a segment or an epoch was not announced" }),
   },
 ];
 
@@ -98,6 +99,8 @@ export const FLAW_RULES: Readonly<Record<FlawKind, FlawRule>> = {
   "wrong-offset": { mayTrustFile: true, provesDamage: "in a topic" },
   "decreasing-epoch": { mayTrustFile: true, provesDamage: "never" },
   "wrong-epoch": { mayTrustFile: true, provesDamage: "never" },
+  // A power failure can keep a batch and lose its announcement.
+  unannounced: { mayTrustFile: false, provesDamage: "never" },
   "missing-segment": { mayTrustFile: true, provesDamage: "never" },
 };
 
@@ -163,6 +166,14 @@ function isSpike(batch: Candidate): boolean {
   if (next === null || baseOffset(next, 0) !== last + 1 || next[MAGIC_AT] !== 2) return false;
   const nextEpoch = partitionLeaderEpoch(next, 0);
   return nextEpoch < epoch && nextEpoch >= Math.max(0, known);
+}
+
+/** Returns whether the batch begins a segment or an epoch for which neither the inventory nor an announcement vouches. */
+function isUnannounced({ plan, segment, lastEpoch, bytes, at, first, epoch }: Candidate): boolean {
+  if (first < Math.max(plan.savedEnd, plan.announcedFrom)) return false;
+  if (segment.size > 0 && epoch <= Math.max(lastEpoch, plan.log.epochs.latestEpoch)) return false;
+  const actual = headerChecksum(bytes, at);
+  return !plan.announcedAt(first).some(({ header }) => header === actual);
 }
 
 /** Only a control batch begins an epoch of the quorum, and only after the voter has stored that epoch. */

@@ -11,6 +11,7 @@ import {
   parseOffsetName,
   TRUNCATION_FILE,
 } from "../files/file-names.ts";
+import type { Announcement } from "../inventory/announcement-file.ts";
 import { isOthersFolder, ownsFolder, takeOverFolder } from "../inventory/folder-owner.ts";
 import type { ListedLog } from "../inventory/inventory.ts";
 import type { WrittenEnd } from "../inventory/written-ends.ts";
@@ -53,8 +54,8 @@ export interface LoadOptions {
   readonly listed?: ListedLog;
   /** End that the log is known to have reached, beyond the two points above; absent if unknown. */
   readonly knownEnd?: WrittenEnd;
-  /** Whether the previous run is known to have left the log without durable records. */
-  readonly isEmpty?: boolean;
+  /** What the log has announced in earlier runs. */
+  readonly announcements?: readonly Announcement[];
   /** The journal of the log's directory, which may have records that were not synced in the segments. */
   readonly journal?: StoredJournal;
   /** Whether this is the metadata log, which is never compacted and is always read in full. */
@@ -88,6 +89,9 @@ export class LoadPlan {
   rejectedHeader = -1;
   /** Offset at which the previous run is known to have left the log; −1 if its files may go further. */
   exactEnd = -1;
+  /** Offset from which the log has announced its batches; infinity if it has not. */
+  announcedFrom: number;
+  private readonly announcements: ReadonlyMap<number, readonly Announcement[]>;
   isClean: boolean;
   needsSync: boolean;
   /** Index of the first segment whose batches are checked. */
@@ -105,8 +109,14 @@ export class LoadPlan {
     this.durableEnd = this.storedEnd;
     // After a failed sync, any page above the recovery point may revert to the version on disk.
     this.savedEnd = Math.max(options.recoveryPoint, options.syncFailed ? 0 : options.writtenPoint);
+    this.announcedFrom = listed?.announcedFrom ?? Number.POSITIVE_INFINITY;
+    this.announcements = Map.groupBy(options.announcements ?? [], ({ offset }) => offset);
     this.isClean = options.clean;
     this.needsSync = options.syncFailed === true;
+  }
+
+  announcedAt(offset: number): readonly Announcement[] {
+    return this.announcements.get(offset) ?? [];
   }
 
   /** Attaches the segments to the log, and completes the plan. Yields after each segment. Throws DiskError. */
@@ -161,6 +171,7 @@ export class LoadPlan {
       const segment = log.addSegment(log.localLogStartOffset, clock.wallMs());
       segment.file.open(true);
     }
+    if (this.wasOpenInKafka()) this.announcedFrom = Number.POSITIVE_INFINITY;
     // If the topic turns out not to be tiered, `Tiers.configure` raises the start.
     if (mayBeTiered) log.offsets.offloadBelow(log.segments.first.baseOffset);
     else log.offsets.advanceStart(log.segments.first.baseOffset);
@@ -193,6 +204,16 @@ export class LoadPlan {
     // Apache Kafka does not checkpoint a start that is the base offset of a segment, but it trims the epochs.
     const trimmed = options.inventoryLoss === "outdated" ? Math.min(firstEpoch ?? firstSegment, firstSegment) : 0;
     return Math.max(trimmed, Math.min(options.logStartOffset, Math.max(firstEpoch ?? 0, firstSegment)));
+  }
+
+  /**
+   * Returns whether the last index has the full size to which Apache Kafka extends it. If both programs have crashed,
+   * nothing else shows that Apache Kafka has written the log since the inventory.
+   */
+  private wasOpenInKafka(): boolean {
+    const { activeSegment, config } = this.log;
+    const { offsetIndex } = activeSegment;
+    return offsetIndex.count >= Math.floor(config.segmentIndexBytes / 8) && offsetIndex.uncheckedLast?.position === 0;
   }
 
   /** Loads the leader epochs. The inventory's below `end` come first, because Kafka's file has no checksum. */

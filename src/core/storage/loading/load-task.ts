@@ -94,7 +94,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
       );
     }
     if (--this.pendingSyncs > 0) return;
-    for (const directory of this.manager.openDirectories) if (directory.online) directory.ends.activate(directory.id);
+    for (const directory of this.manager.openDirectories) if (directory.online) directory.ends.activate();
     this.context.ports.timers.schedule(0, this);
   }
 

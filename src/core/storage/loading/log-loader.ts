@@ -13,7 +13,7 @@ import { removeFile } from "../deletion/files.ts";
 import { checksum } from "../files/checksum.ts";
 import { removeDamageFile, writeDamageFile } from "../files/damage-file.ts";
 import { DELETED_FILE_SUFFIX, TRUNCATION_FILE } from "../files/file-names.ts";
-import { BAD_CRC, type Flaw } from "../flaw.ts";
+import { BAD_CRC, type Flaw, type FlawKind } from "../flaw.ts";
 import type { BatchEnd } from "../journal/journal-format.ts";
 import type { JournalTail } from "../journal/stored-journal.ts";
 import { Log } from "../log.ts";
@@ -61,6 +61,7 @@ export class LogLoader implements LoadPosition {
   private startPosition = -1;
   private truncatedBytes = 0;
   private truncatedFrom = -1;
+  private lastFlaw: FlawKind | undefined;
   private needsSync = false;
   private damage: LogDamage | null = null;
   /** The batches that are being appended from the journal; null before that begins. */
@@ -415,6 +416,7 @@ export class LogLoader implements LoadPosition {
     const later = log.segments.removeFrom(at + 1);
     const lost = this.fileBytes - position;
     const isDamage = this.isDamage(flaw);
+    this.lastFlaw = flaw.kind;
     this.hasRejectedJournal = this.journalTail !== null;
     // Bad bytes show at the next start too, and the batch that replaces them has the same header.
     const isEvident = flaw.kind === "bad-crc" || flaw.kind === "unreadable";
@@ -537,8 +539,9 @@ export class LogLoader implements LoadPosition {
     if (this.damage !== null) this.context.repairStats.logsDamaged++;
     else this.reportReplay();
     const clean = this.plan.isClean;
-    const { truncatedBytes, truncatedFrom, journalBytes, needsSync } = this;
-    log.onLoaded({ clean, truncatedBytes, truncatedFrom, journalBytes, needsSync }, this.damage);
+    const { truncatedBytes, truncatedFrom, journalBytes, needsSync, lastFlaw: flaw } = this;
+    log.onLoaded({ clean, flaw, truncatedBytes, truncatedFrom, journalBytes, needsSync }, this.damage);
+    log.writer.announcer.onLoaded(Math.min(this.plan.announcedFrom, end));
     if (end === 0) log.segments.mayBeForeign = false;
     log.epochs.truncateFromEnd(end);
     log.activeSegment.forgetLandmarkFrom(end);

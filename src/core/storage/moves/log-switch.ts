@@ -56,7 +56,13 @@ export class LogSwitch {
     while (log.writer.busySegment !== null || log.isTruncating) yield* this.poll();
     if ((yield* future.pass(pace)) && !log.isTruncating && (yield* future.complete()) && future.isComplete) {
       const { logStartOffset } = log;
+      let isAnnounced = false;
+      const { key } = log.writer.announcer;
+      this.target.announcements.add(key, this.source.announcements.of(key), () => {
+        isAnnounced = true;
+      });
       yield* this.listInTarget(true);
+      while (!isAnnounced && this.target.online && log.failure === null) yield* this.poll();
       yield* this.untilFilesRest();
       const isCurrent =
         this.target.online && log.failure === null && future.isComplete && log.logStartOffset === logStartOffset;
