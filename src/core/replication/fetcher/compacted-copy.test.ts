@@ -10,17 +10,23 @@ const OFFSETS = [3, 12, 13, 20];
 const LAST_BYTE_OF_BASE_OFFSET = 7;
 
 /** Returns a follower that has copied a compacted log with one fetch for each batch. */
-function follower(): OpenedLog {
+function afterFetches(offsets: readonly number[]): OpenedLog {
   const opened = openLog(CONFIG);
-  const { ports, manager, log } = opened;
-  for (const offset of OFFSETS) {
+  const { log } = opened;
+  for (const offset of offsets) {
     const records = batchOf(["x"]);
     setBaseOffset(records, 0, offset);
     setPartitionLeaderEpoch(records, 0, 0);
-    const data = { records, highWatermark: 21, mayLackTombstones: false, compaction: null };
+    const data = { records, highWatermark: Math.max(...offsets) + 1, mayLackTombstones: false, compaction: null };
     appendCompacted(log, data, () => log.appendAsFollower(records).error);
   }
   log.flush();
+  return opened;
+}
+
+function follower(): OpenedLog {
+  const opened = afterFetches(OFFSETS);
+  const { ports, manager } = opened;
   // The second checkpoint raises the recovery point over what the first has saved.
   for (let i = 0; i < 2; i++) {
     ports.settle();
@@ -44,5 +50,28 @@ for (const stop of ["a clean stop", "a kill", "a power loss"]) {
         assert.equal(log.holes.all.length, 1, `batch ${batch}, mask ${mask}`);
       }
     }
+  });
+}
+
+const FAR_OFFSETS = [0, 1, 2 ** 32, 2 ** 32 + 1, 2 ** 34];
+
+for (const stop of ["a kill", "a power loss"]) {
+  const restart = (stopped: OpenedLog): OpenedLog => reopenAfterCrash(stopped, CONFIG, {}, stop === "a power loss");
+
+  test(`a follower that has skipped more offsets than a segment can hold keeps its records after ${stop}`, () => {
+    const stopped = afterFetches(FAR_OFFSETS);
+    stopped.ports.settle();
+    const { ports, log, manager } = restart(stopped);
+    const served = FAR_OFFSETS.map((offset) => offsetsOf(readNow(ports, log, offset)).at(0)?.[0]);
+    assert.deepEqual([served, log.damage, log.holes.all, manager.setAsideData], [FAR_OFFSETS, null, [], []]);
+  });
+
+  test(`a batch that is lost before such a gap does not pass for a part of it after ${stop}`, () => {
+    const stopped = afterFetches(FAR_OFFSETS);
+    stopped.ports.settle();
+    const { path, size } = stopped.log.segments.first;
+    stopped.ports.disk.writeFileAtomicallySync(path, stopped.ports.disk.readFile(path).slice(0, size / 2));
+    const { log } = restart(stopped);
+    assert.equal(log.holes.all.at(0)?.from ?? log.logEndOffset, 1);
   });
 }

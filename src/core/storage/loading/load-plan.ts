@@ -119,6 +119,14 @@ export class LoadPlan {
     return this.announcements.get(offset) ?? [];
   }
 
+  /** Returns whether a follower has skipped exactly these offsets, to write the segment that begins at `to`. */
+  isAnnouncedGap(from: number, to: number): boolean {
+    const { offsets, segments } = this.log;
+    // The inventory allows the gap before the segment is written, and then has the state of its compaction too.
+    if (to > offsets.gaps.end || segments.segmentFor(to).writtenBytes === 0) return false;
+    return this.announcedAt(to).some(({ previousEnd }) => previousEnd === from);
+  }
+
   /** Attaches the segments to the log, and completes the plan. Yields after each segment. Throws DiskError. */
   *make(): Generator<void> {
     const { log, options } = this;

@@ -393,6 +393,7 @@ export class LogLoader implements LoadPosition {
   /** Handles offsets that are missing between `segment` and the next one, which starts at `to`. */
   private crossGap(segment: Segment, to: number): void {
     const { log, nextOffset: from } = this;
+    if (this.plan.isAnnouncedGap(from, to)) return;
     const flaw: Flaw = { kind: "missing-segment", text: "a segment is missing or ends too early" };
     // A follower puts a copied gap into the next segment if it fits, and compaction stays below the recovery point.
     const gapsEnd = Math.min(log.offsets.gaps.end, this.options.recoveryPoint);
