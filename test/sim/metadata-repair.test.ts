@@ -65,30 +65,74 @@ test("a folder that replaces the metadata log's while the node runs leaves no se
   cluster.until(() => !cluster.files(1, FOLDER).includes(foreign), 10_000, "the foreign segment is renamed");
 });
 
-test("two swapped snapshots are noticed, also if the node was killed before it remembered the newer one", () => {
-  const properties = { "metadata.log.max.record.bytes.between.snapshots": "2000" };
-  const cluster = new StoryCluster({ properties }).boot();
-  const snapshots = () => cluster.files(1, FOLDER).filter((name) => name.endsWith(".checkpoint"));
-  const isRemembered = (name: string) =>
-    Buffer.from(cluster.disk(1).requireFile("/data/holdfast.voter").contents()).includes(
-      `"snapshotOffset":${Number.parseInt(name, 10)},`,
+function snapshotsOf(cluster: StoryCluster, id: number): string[] {
+  return cluster.files(id, FOLDER).flatMap((name) => (name.endsWith(".checkpoint") ? `${FOLDER}/${name}` : []));
+}
+
+/** Creates topics until the node has three snapshots, and its voter file lacks the newest. Returns their names. */
+function createSnapshots(cluster: StoryCluster, id: number): string[] {
+  const isRemembered = (path: string) =>
+    Buffer.from(cluster.disk(id).requireFile("/data/holdfast.voter").contents()).includes(
+      `"snapshotOffset":${Number.parseInt(path.slice(FOLDER.length + 1), 10)},`,
     );
   const topics: string[] = [];
-  while (snapshots().length < 2 || isRemembered(snapshots().at(-1) as string)) {
+  while (snapshotsOf(cluster, id).length < 3 || isRemembered(snapshotsOf(cluster, id).at(-1) as string)) {
     assert.ok(topics.length < 20, "a snapshot is newer than the voter file");
     topics.push(`t${topics.length}`);
     cluster.createTopic(topics.at(-1) as string, { partitions: 20 });
     cluster.run(50);
   }
-  cluster.kill(1);
-  const [older, newer] = snapshots().slice(-2);
-  new DiskDamage(cluster.disk(1), new SeededRandom(1)).swap(`${FOLDER}/${older}`, `${FOLDER}/${newer}`);
-  cluster.start(1);
+  return topics;
+}
+
+function missingTopics(cluster: StoryCluster, id: number, topics: readonly string[]): string[] {
+  return topics.filter((name) => !cluster.node(id).image?.topics.byName.has(name));
+}
+
+const FREQUENT_SNAPSHOTS = { "metadata.log.max.record.bytes.between.snapshots": "2000" };
+
+for (const [fault, other, isSwap] of [
+  ["swapped with the previous one", -2, true],
+  ["swapped with an older one", -3, true],
+  ["overwritten with the previous one", -2, false],
+] as const) {
+  test(`a snapshot that was ${fault} is noticed, even if the voter file lacks it`, () => {
+    const cluster = new StoryCluster({ properties: FREQUENT_SNAPSHOTS }).boot();
+    const topics = createSnapshots(cluster, 1);
+    cluster.kill(1);
+    const disk = cluster.disk(1);
+    const [older, newest] = [other, -1].map((at) => snapshotsOf(cluster, 1).at(at) as string);
+    if (isSwap) new DiskDamage(disk, new SeededRandom(1)).swap(older, newest);
+    else disk.requireFile(newest).overwrite(disk.requireFile(older).contents());
+    cluster.start(1);
+    cluster.untilReady(15_000);
+    assert.deepEqual(missingTopics(cluster, 1, topics), []);
+  });
+}
+
+test("a leader does not send a snapshot that has got the content of another", () => {
+  const properties = { ...FREQUENT_SNAPSHOTS, "metadata.max.retention.bytes": "20000" };
+  const cluster = new StoryCluster({ properties }).boot();
+  const leader = cluster.node(1).status.controllerId as number;
+  const follower = (leader % 3) + 1;
+  const disk = cluster.disk(leader);
+  const topics = Array.from({ length: 10 }, (_, i) => `t${i}`);
+  let first: Uint8Array | undefined;
+  for (const name of topics) {
+    cluster.createTopic(name, { partitions: 20 });
+    cluster.run(50);
+    first ??= snapshotsOf(cluster, leader).map((path) => disk.requireFile(path).contents())[0];
+  }
+  assert.ok(first !== undefined && (cluster.node(leader).raft?.log.logStartOffset ?? 0) > 0);
+  // The follower must get as many bytes as the leader believes the file to have.
+  const latest = cluster.node(leader).raft?.snapshots.latest ?? assert.fail("no snapshot");
+  disk.requireFile(latest.path).overwrite(first);
+  Object.assign(latest, { bytes: first.length });
+  cluster.kill(follower);
+  new DiskDamage(cluster.disk(follower), new SeededRandom(1)).remove("/data");
+  cluster.start(follower);
   cluster.untilReady(15_000);
-  assert.deepEqual(
-    topics.filter((name) => !cluster.node(1).image?.topics.byName.has(name)),
-    [],
-  );
+  assert.deepEqual(missingTopics(cluster, follower, topics), []);
 });
 
 test("a voter that is killed right after its start still knows how far its log went", () => {

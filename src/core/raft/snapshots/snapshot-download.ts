@@ -35,7 +35,7 @@ export class SnapshotDownload implements DiskCompletion {
   private readonly node: SnapshotDownloadOwner;
   private readonly file: DiskFile;
   private readonly onEnd: (download: SnapshotDownload) => void;
-  private step: "idle" | "write" | "sync" | "publish" | "stopped" | "closed" = "idle";
+  private step: "idle" | "write" | "sync" | "label" | "publish" | "stopped" | "closed" = "idle";
   private size = -1;
 
   private constructor(
@@ -96,6 +96,15 @@ export class SnapshotDownload implements DiskCompletion {
     this.step = this.step === "publish" ? "closed" : "stopped";
   }
 
+  private guard(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.node.fail(error);
+    }
+  }
+
   onDiskDone(error: DiskError | null): void {
     if (this.step === "closed") return;
     if (this.step === "stopped") {
@@ -118,14 +127,13 @@ export class SnapshotDownload implements DiskCompletion {
         this.file.sync(this);
         break;
       case "sync":
+        this.step = "label";
+        this.guard(() => this.node.raftLog.snapshots.label(this.id, this));
+        break;
+      case "label":
         this.file.close();
         this.step = "publish";
-        try {
-          this.node.raftLog.snapshots.publish(this.id, this.size, this);
-        } catch (failed) {
-          if (!(failed instanceof DiskError)) throw failed;
-          this.node.fail(failed);
-        }
+        this.guard(() => this.node.raftLog.snapshots.publish(this.id, this.size, this));
         break;
       default:
         this.onEnd(this);

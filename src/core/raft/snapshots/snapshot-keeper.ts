@@ -56,8 +56,9 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   loadNewest(expected: SnapshotStamp): SnapshotContent | null {
     const { log, store } = this;
     store.load();
-    // If one file has the content of another, none of the names can be trusted. The remembered snapshot is checked
-    // first, because it need not be the newest: the voter file is saved only when the log grows.
+    // A snapshot without a label may have the content of another, and then none of the names can be trusted. The
+    // remembered snapshot is checked first, because it need not be the newest: the voter file is saved only when the
+    // log grows.
     const remembered = store.all.findLast(({ offset }) => offset === expected.offset);
     const known = remembered === undefined ? null : readSnapshot(this.ports, this.ports.disk, remembered);
     const isMixedUp =
@@ -76,6 +77,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
       if (isMissingFromLog && !isBootstrapSnapshot(snapshot) && log.damage === null)
         log.truncateFullyAndStartAt(offset, "metadata-snapshot");
       this.restoreVoters(content);
+      store.completeLabels();
       return content;
     }
     return null;

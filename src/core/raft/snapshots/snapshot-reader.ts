@@ -15,6 +15,7 @@ import { ControlType, parseControlType } from "../../protocol/records/control.ts
 import { RecordCursor } from "../../protocol/records/cursor.ts";
 import { ControlRecordReader, type ControlRecordSink } from "../control-records.ts";
 import type { VoterSet } from "../voters/voter-set.ts";
+import { contradictsLabels } from "./snapshot-labels.ts";
 import type { SnapshotId, StoredSnapshot } from "./snapshot-store.ts";
 
 /** The content of an intact snapshot, meaning one with a header, a footer and valid CRCs. */
@@ -65,7 +66,9 @@ export class SnapshotContent implements ControlRecordSink {
  * DiskError.
  */
 export function readSnapshot(ports: Ports, disk: Disk, snapshot: StoredSnapshot): SnapshotContent | string {
-  return parseSnapshot(ports, snapshot, disk.readFile(snapshot.path));
+  const content = parseSnapshot(ports, snapshot, disk.readFile(snapshot.path));
+  const isOther = typeof content !== "string" && contradictsLabels(disk, snapshot.path);
+  return isOther ? "the content of another snapshot" : content;
 }
 
 function parseSnapshot(ports: Ports, id: SnapshotId, bytes: Uint8Array): SnapshotContent | string {

@@ -12,6 +12,7 @@ import type { RaftLog } from "../raft-log.ts";
 import type { RaftOptions } from "../raft-options.ts";
 import type { RaftRequest } from "../raft-request.ts";
 import type { SnapshotKeeper } from "./snapshot-keeper.ts";
+import { contradictsLabels } from "./snapshot-labels.ts";
 import { isBootstrapSnapshot, type StoredSnapshot } from "./snapshot-store.ts";
 
 type SnapshotRequest = RaftRequest<typeof Apis.FetchSnapshot>;
@@ -128,11 +129,15 @@ class SnapshotChunkRead implements DiskReadCompletion {
     if (position === 0) node.keeper.repair.onDownload(snapshot);
     const wanted = Math.max(1, Math.min(request.body.maxBytes, MAX_PIECE_BYTES));
     const bytes = new Uint8Array(Math.min(wanted, snapshot.bytes - position));
-    let file: DiskFile;
+    const { disk } = node.ports;
+    let file: DiskFile | null = null;
     try {
-      file = node.ports.disk.open(snapshot.path, false);
+      // A follower notices any other damage by itself.
+      if (position > 0 || !contradictsLabels(disk, snapshot.path)) file = disk.open(snapshot.path, false);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
+    }
+    if (file === null) {
       respond(node, request, { errorCode: ErrorCode.SNAPSHOT_NOT_FOUND });
       return;
     }

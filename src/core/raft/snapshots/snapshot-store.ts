@@ -2,6 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { type Disk, type DiskCompletion, DiskError, type Ports } from "../../ports/index.ts";
 import { removeFile } from "../../storage/deletion/files.ts";
 import { DAMAGED_FILE_SUFFIX } from "../../storage/files/file-names.ts";
+import { addLabel, completeLabels, removeLabels } from "./snapshot-labels.ts";
 
 /** Identifies a snapshot by its end offset (exclusive) and epoch. */
 export interface SnapshotId {
@@ -96,8 +97,20 @@ export class SnapshotStore {
     return `${this.directory}/${snapshotName(id)}${PARTIAL_SUFFIX}`;
   }
 
+  /** Labels the snapshots of Apache Kafka and earlier releases, and removes the labels that they have left. Throws DiskError. */
+  completeLabels(): void {
+    const paths = this.snapshots.filter((one) => !isBootstrapSnapshot(one)).map(({ path }) => path);
+    completeLabels(this.disk, this.directory, paths);
+  }
+
+  /** Labels a complete partial file. Calls `completion` once the label is durable. Throws DiskError. */
+  label(id: SnapshotId, completion: DiskCompletion): void {
+    addLabel(this.disk, this.partialPath(id));
+    this.disk.syncDirectory(this.directory, completion);
+  }
+
   /**
-   * Renames a synced partial file to its final name. Calls `completion` once the name is durable.
+   * Renames a synced and labelled partial file to its final name. Calls `completion` once the name is durable.
    * Throws DiskError.
    */
   publish(id: SnapshotId, bytes: number, completion: DiskCompletion): void {
@@ -128,6 +141,7 @@ export class SnapshotStore {
         return;
       }
       this.disk.rename(snapshot.path, base + DELETED_SUFFIX);
+      removeLabels(this.disk, snapshot.path);
       removeFile(this.disk, base + DELETED_SUFFIX, "discarded");
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -73,7 +73,7 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
   private readonly chain: SnapshotBatchBuilder;
   private readonly file: DiskFile;
   private position = 0;
-  private step: "header" | "records" | "footer" | "sync" | "publish" = "header";
+  private step: "header" | "records" | "footer" | "sync" | "label" | "publish" = "header";
   private readonly header: readonly RecordInput[];
   private isStopped = false;
 
@@ -138,17 +138,25 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
         break;
       case "sync":
         this.file.close();
+        this.step = "label";
+        this.guard(() => this.store.label(this.id, this));
+        break;
+      case "label":
         this.step = "publish";
-        try {
-          this.store.publish(this.id, this.position, this);
-        } catch (failure) {
-          if (!(failure instanceof DiskError)) throw failure;
-          this.listener.onSnapshotWritten(this.id, failure);
-        }
+        this.guard(() => this.store.publish(this.id, this.position, this));
         break;
       case "publish":
         this.listener.onSnapshotWritten(this.id, null);
         break;
+    }
+  }
+
+  private guard(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.listener.onSnapshotWritten(this.id, error);
     }
   }
 

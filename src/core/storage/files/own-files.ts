@@ -174,6 +174,14 @@ const FILES = {
     holds: "the log's topic id and partition, in its name",
     absent: "only the inventory shows swapped folders",
   },
+  "snapshot-label": {
+    name: "holdfast.snapshot.",
+    place: "log",
+    shape: "marker",
+    exists: "sometimes",
+    holds: "in the metadata log, the size and first CRC of a snapshot, in its name",
+    absent: "only the voter file shows a snapshot with the content of another; written again",
+  },
   producers: {
     name: ".producers",
     place: "log",
