@@ -102,6 +102,18 @@ for (const [stopName, stop] of Object.entries(STOPS)) {
   });
 }
 
+test("another log's file that has the same first batch as a new segment is not served after a power loss", () => {
+  const cluster = new StoryCluster().open([1, 2, 3]);
+  cluster.createTopic("other", [1, 2, 3]);
+  cluster.run(100);
+  for (const topic of ["t", "other"]) for (const value of ["same", topic]) cluster.write(value, { topic });
+  const foreign = cluster.disk(1).requireFile(segmentPath("other", 0)).contents();
+  cluster.cutPower();
+  cluster.disk(1).requireFile(segmentPath("t", 0)).overwrite(foreign);
+  restartAll(cluster);
+  assert.deepEqual(cluster.read(), { values: ["same", "t"], errorCode: 0 });
+});
+
 for (const secondFault of ["", "holdfast.announcements"]) {
   const also = secondFault === "" ? "" : `, even without ${secondFault}`;
   test(`a raised epoch in the last batch that a power loss has left wins no election${also}`, () => {

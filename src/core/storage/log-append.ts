@@ -190,7 +190,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
     const epoch = partitionLeaderEpoch(records, at);
     if (epoch !== log.epochs.latestEpoch && epoch >= 0) log.epochs.assign(epoch, baseOffset(records, at));
     if (baseOffset(records, at) > next) log.offsets.gaps.allowBelow(baseOffset(records, at));
-    log.writer.announcer.onAppended(records, at, next, segment.size === 0);
+    log.writer.announcer.onAppended(records, at, next, segment.isRecognizedBy(records, at));
     next = lastOffset(records, at) + 1;
     segment.append(records, at, config);
     if (producerId(records, at) >= 0) {

@@ -85,7 +85,7 @@ test("the listener is notified of writes and flushes", () => {
 
 test("one sync covers everything that was written during the previous sync", () => {
   const { ports, log } = openLog({}, { flushAfterWrite: true, journalBytes: 0 });
-  appendTexts(log, "first");
+  for (const text of ["first", "second"]) appendTexts(log, text);
   ports.settle();
   const before = ports.disk.counts.get("sync") ?? 0;
   appendTexts(log, "a");
@@ -97,10 +97,10 @@ test("one sync covers everything that was written during the previous sync", () 
     const write = ports.disk.waiting.findIndex((operation) => operation.name === "write");
     ports.disk.waiting.splice(write, 1)[0].run();
   }
-  assert.equal(log.logEndOffset, 5);
-  assert.equal(log.flushedOffset, 1);
+  assert.equal(log.logEndOffset, 6);
+  assert.equal(log.flushedOffset, 2);
   ports.settle();
-  assert.equal(log.flushedOffset, 5);
+  assert.equal(log.flushedOffset, 6);
   assert.equal((ports.disk.counts.get("sync") ?? 0) - before, 2);
 });
 

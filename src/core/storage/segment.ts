@@ -146,8 +146,7 @@ export class Segment {
     if (this.size === 0) {
       this.firstTimestamp = newest;
       this.firstCrc = crc(b, at);
-    } else if (this.landmark === null && !isControl(b, at))
-      this.landmark = { offset: baseOffsetOf(b, at), crc: crc(b, at) };
+    } else if (this.isRecognizedBy(b, at)) this.landmark = { offset: baseOffsetOf(b, at), crc: crc(b, at) };
     if (this.bytesSinceIndexEntry > config.indexIntervalBytes || baseOffsetOf(b, at) > this.nextOffset) {
       this.offsetIndex.append(last, this.size);
       this.timeIndex.maybeAppend(this.maxTimestamp, this.offsetOfMaxTimestamp);
@@ -156,6 +155,11 @@ export class Segment {
     this.nextOffset = last + 1;
     this.size += bytes;
     this.bytesSinceIndexEntry += bytes;
+  }
+
+  /** Returns whether a batch that is appended next becomes the first one or the landmark. */
+  isRecognizedBy(b: Uint8Array, at: number): boolean {
+    return this.size === 0 || (this.landmark === null && !isControl(b, at));
   }
 
   /** Returns whether an intact batch at `position` shows that the file is not this segment's. */

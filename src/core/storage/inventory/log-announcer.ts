@@ -17,9 +17,10 @@ export function wasAnnounced(announcements: readonly Announcement[]): boolean {
 }
 
 /**
- * Announces each batch with which a log begins a segment or a leader epoch. The announcement is written before the
- * batch, and synced alongside it. The batch is durable only after both, so a start can refuse one that was not
- * announced. Every other batch has the epoch of the previous one, and is in the same file.
+ * Announces each batch with which a log begins a leader epoch, and the two with which it begins a segment (see
+ * `Segment.landmark`). The announcement is written before the batch, and synced alongside it. The batch is durable only
+ * after both, so a start can refuse one that was not announced. Every other batch has the epoch of the previous one,
+ * and is in the same file.
  */
 export class LogAnnouncer {
   /** Offset from which the log has announced its batches; infinity if it announces none. */

@@ -171,7 +171,7 @@ function isSpike(batch: Candidate): boolean {
 /** Returns whether the batch begins a segment or an epoch for which neither the inventory nor an announcement vouches. */
 function isUnannounced({ plan, segment, lastEpoch, bytes, at, first, epoch }: Candidate): boolean {
   if (first < Math.max(plan.savedEnd, plan.announcedFrom)) return false;
-  if (segment.size > 0 && epoch <= Math.max(lastEpoch, plan.log.epochs.latestEpoch)) return false;
+  if (!segment.isRecognizedBy(bytes, at) && epoch <= Math.max(lastEpoch, plan.log.epochs.latestEpoch)) return false;
   const actual = headerChecksum(bytes, at);
   return !plan.announcedAt(first).some(({ header }) => header === actual);
 }
