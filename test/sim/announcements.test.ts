@@ -114,6 +114,20 @@ test("another log's file that has the same first batch as a new segment is not s
   assert.deepEqual(cluster.read(), { values: ["same", "t"], errorCode: 0 });
 });
 
+test("a follower compares a new log with its leader's if it has neither listed nor announced it", () => {
+  const cluster = clusterWithOtherLog();
+  createTopic(cluster);
+  write(cluster, "t", 2);
+  cluster.kill(3, true);
+  const [own, foreign] = ["t", "other"].map((topic) => segmentPath(topic, 0));
+  cluster.disk(3).requireFile(own).overwrite(cluster.disk(3).requireFile(foreign).contents());
+  cluster.disk(3).removeTree("/data/holdfast.announcements");
+  cluster.restart(3);
+  cluster.run(3000);
+  cluster.untilInSync();
+  assert.deepEqual(cluster.disk(3).requireFile(own).contents(), cluster.disk(1).requireFile(own).contents());
+});
+
 for (const secondFault of ["", "holdfast.announcements"]) {
   const also = secondFault === "" ? "" : `, even without ${secondFault}`;
   test(`a raised epoch in the last batch that a power loss has left wins no election${also}`, () => {

@@ -214,7 +214,7 @@ export class LogDirectory {
       knownEnd,
     };
     if (listed === undefined) {
-      const announcedFrom = wasAnnounced(announcements) ? 0 : undefined;
+      const evidence = wasAnnounced(announcements) ? { announcedFrom: 0 } : { mayBeForeign: true };
       return {
         ...common,
         recoveryPoint: this.recoveryPoints.get(name) ?? 0,
@@ -224,7 +224,7 @@ export class LogDirectory {
         highWatermark: this.highWatermarks.get(name) ?? 0,
         cleanedOffset: this.cleanedOffsets.get(name) ?? 0,
         // A log that the inventory does not list yet is new, so it was written by this release.
-        listed: usesInventory && stop !== "clean" ? { ...NEW_LOG, topicId, partition, announcedFrom } : undefined,
+        listed: usesInventory && stop !== "clean" ? { ...NEW_LOG, topicId, partition, ...evidence } : undefined,
       };
     }
     const writtenPoint = usesWrittenPoints ? listed.writtenPoint : -1;
