@@ -168,7 +168,10 @@ for (const [ending, path] of [
     if (path === TO) {
       cluster.kill(1, true);
       cluster.restart(1);
-      assert.deepEqual(cluster.read(0), before);
+      const { values, errorCode } = cluster.read(0);
+      // The cleaner may already have run again, which leaves the last record of the closed segments.
+      const first = values[29] === undefined ? 49 : 0;
+      assert.deepEqual([values.slice(first), errorCode], [before.values.slice(first), 0]);
     }
     cluster.until(() => cleanedOffset() === 50, 60_000, "the log is compacted again");
     assertNoDamage(cluster);
