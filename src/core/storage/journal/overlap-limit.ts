@@ -6,6 +6,8 @@ const WINDOW = 16;
 const MAX_SLOWDOWN = 1.25;
 /** Number of windows, for each sync that may run, after which the search begins again. */
 const SEARCH_EVERY = 32;
+/** The same for the first search, whose lone syncs may have waited behind those of a start or of new logs. */
+const FIRST_SEARCH = 3;
 
 /**
  * Finds out how many syncs of a journal may run at once. A disk that limits its operations, as cloud volumes do, only
@@ -17,13 +19,15 @@ export class OverlapLimit {
   private loneMs = 0;
   private isRising = true;
   private windows = 0;
+  private searchEvery = FIRST_SEARCH;
 
   onSynced(durationMs: number): void {
     if (this.durations.push(durationMs) < WINDOW) return;
     const medianMs = this.durations.sort((a, b) => a - b)[WINDOW / 2];
     this.durations.length = 0;
     if (this.value === 1) this.loneMs = medianMs;
-    if (++this.windows > SEARCH_EVERY * this.value) {
+    if (++this.windows > this.searchEvery * this.value) {
+      this.searchEvery = SEARCH_EVERY;
       this.value = 1;
       this.windows = 0;
       this.isRising = true;
