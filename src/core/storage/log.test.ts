@@ -4,7 +4,7 @@ import { ErrorCode } from "../protocol/errors.ts";
 import type { Log } from "./log.ts";
 import type { LogListener } from "./log-listener.ts";
 import { batchOf, batchOfBytes, offsetsOf, readNow, TestRead } from "./testing/batches.ts";
-import { appendTexts, closeCleanly, openLog, reopenAfterCrash } from "./testing/opened.ts";
+import { appendTexts, closeCleanly, crashAt, openLog, reopenAfterCrash } from "./testing/opened.ts";
 
 test("appended records are readable immediately and written at the end of the turn", () => {
   const { ports, log } = openLog();
@@ -299,6 +299,23 @@ test("a truncation takes effect even while a write is in progress", () => {
   assert.equal(again.log.appendEndOffset, 2);
   const read = readNow(again.ports, again.log, 1);
   assert.equal(String.fromCharCode(read.chunks[0][read.chunks[0].length - 2]), "x");
+});
+
+test("records that a crash keeps from being truncated do not count as committed", () => {
+  const opened = openLog();
+  const { ports, log } = opened;
+  for (const text of ["kept", "diverged", "diverged"]) appendTexts(log, text);
+  ports.settle();
+  ports.advance(120_000);
+  const hasCrashed = crashAt(ports, "truncate", ".log");
+  log.truncateTo(1, "diverged");
+  appendTexts(log, "new", "new");
+  log.setHighWatermark(3);
+  ports.settle();
+  assert.ok(hasCrashed());
+  const again = reopenAfterCrash(opened).log;
+  assert.equal(again.appendEndOffset, 3);
+  assert.ok(again.highWatermark <= 1, `the high watermark is ${again.highWatermark}`);
 });
 
 test("a read during a truncation returns only the remaining records", () => {

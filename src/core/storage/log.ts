@@ -167,12 +167,13 @@ export class Log implements LocalLog {
   }
 
   /**
-   * The high watermark for the checkpoint files. If a power failure takes the first records after a truncation,
-   * the journal may bring back the truncated ones, which must not count as committed.
+   * The high watermark for the checkpoint files. Truncated records must not count as committed, but a crash leaves
+   * them in their file until the next write, and a power failure may bring them back from the journal.
    */
   get storedHighWatermark(): number {
-    if (this.context.journals.get(this.parentDirectory)?.hasEntries !== true) return this.highWatermark;
-    return Math.min(this.highWatermark, Math.max(this.durableOffset, this.checkpoint.durablePoint));
+    const written = Math.min(this.highWatermark, this.logEndOffset);
+    if (this.context.journals.get(this.parentDirectory)?.hasEntries !== true) return written;
+    return Math.min(written, Math.max(this.durableOffset, this.checkpoint.durablePoint));
   }
 
   /** The metadata log, which has no end slot, is always synced directly. */
