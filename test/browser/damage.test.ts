@@ -32,7 +32,7 @@ test("the console shows a bad batch and set-aside data, and names the command th
 
   const page = await stage.page("topics?tab=messages&topic=orders&partition=0&from=0");
   await page.getByText(/orders-0 cannot be read at offset 0.*holdfast recover/s).waitFor();
-  await page.goto(`${stage.server.url}messages?topic=orders&partition=all`);
+  await page.goto(`${stage.server.url}topics?tab=messages&topic=orders&partition=all`);
   await page.getByText(/orders-0 cannot be read at offset 0.*holdfast recover/s).waitFor();
   await page.goto(`${stage.server.url}overview`);
   await page.getByRole("heading", { name: "Broker 1 has damaged replicas" }).waitFor();

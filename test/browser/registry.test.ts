@@ -105,7 +105,7 @@ for (const { type, reference, line, order } of TYPES) {
     await page.getByRole("row", { name: `${subject} ${type} 2` }).waitFor();
 
     const value = '{"line":{"sku":"tea"},"note":"green"}';
-    await page.goto(`${server.url}messages?topic=${topic}&produce=yes`);
+    await page.goto(`${server.url}topics?tab=messages&topic=${topic}&produce=yes`);
     await page.getByLabel("Value", { exact: true }).fill(value.replace('"tea"', "7"));
     await page.getByRole("button", { name: "Send", exact: true }).click();
     await page.getByRole("alert").getByText("sku").waitFor();
@@ -124,7 +124,7 @@ for (const { type, reference, line, order } of TYPES) {
     // A new console has no schemas in memory.
     const fresh = await serveConsole(stage.cluster, "127.0.0.1", 0, { schemaRegistry: new URL(registry.shownUrl) });
     try {
-      await page.goto(`${fresh.url}messages?topic=${topic}`);
+      await page.goto(`${fresh.url}topics?tab=messages&topic=${topic}`);
       await page.locator(".record .value", { hasText: value }).waitFor();
     } finally {
       await page.context().close();

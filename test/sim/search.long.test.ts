@@ -99,7 +99,7 @@ test("a search returns the newest or oldest matches of all partitions, and stops
   const newest = await finish(await start("parcels", { limit: 50 }));
   assert.deepEqual(newest.found, numbers(RECORDS - 50, RECORDS).reverse());
   assert.ok(newest.done < RECORDS / 2, `searched ${newest.done} records`);
-  const request = { limit: 50, script: "json.n >= 20", filter: { until: 5000 } };
+  const request = { limit: 50, filter: { where: ["json.n >= 20"], until: 5000 } };
   assert.deepEqual((await finish(await start("parcels", request))).found, numbers(4950, 5000).reverse());
   assert.deepEqual((await finish(await start("parcels", { ...request, isNewestFirst: false }))).found, numbers(20, 70));
 });
@@ -141,7 +141,7 @@ test("a search continues if records are deleted meanwhile, but not in a recreate
 test("the route rejects code and invalid fields", async () => {
   const cursors = [{ partition: 0, first: 0, low: 0, next: 0, end: 1 }];
   for (const [change, message] of [
-    [{ script: "json.n % 2 == 0" }, /Invalid condition/],
+    [{ filter: { where: ["json.n % 2 == 0"] } }, /Invalid condition/],
     [{ filter: { where: ["n"] } }, /Invalid condition/],
     [{ cursors: [null] }, /cursors must list/],
     [{ limit: 1001 }, /limit is 1001/],
