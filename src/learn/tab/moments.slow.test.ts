@@ -11,11 +11,11 @@ const SIGNS = { kept: "●", unpromised: "○", gone: "·", lost: "✕" } as con
  * acknowledgement.
  */
 const KINDS = ["appended", "replica-appended", "acknowledged", "answered"];
-/** Expected result for each of `KINDS`, in different setups. */
+/** Expected result for each of `KINDS`, in different setups. A follower can be faster than the leader's own write. */
 const EXPECTED_SIGNS: readonly (readonly [string, Setup])[] = [
   ["·○○●", { isCut: false, acks: -1 }],
   ["····", { isCut: true, acks: -1 }],
-  ["·✕✕✕", { isCut: true, acks: 1 }],
+  ["·[·✕]✕✕", { isCut: true, acks: 1 }],
 ];
 
 for (const seed of [1, 2, 3]) {
@@ -27,7 +27,7 @@ for (const seed of [1, 2, 3]) {
         assert.ok(mark !== undefined);
         signs += SIGNS[(await runs.death(seed, setup, mark)).fate];
       }
-      assert.equal(signs, expected);
+      assert.match(signs, new RegExp(`^${expected}$`));
     }
   });
 }
