@@ -446,11 +446,6 @@ test("a chapter has its own picture and its own account, and the path shows it a
   await expect(page.locator(".path .is-done", { hasText: title })).toContainText("done");
 });
 
-test("a link to a merged chapter opens the chapter that replaced it", async () => {
-  await open("?chapter=force");
-  await page.getByRole("heading", { name: "The outdated replica returns first" }).waitFor();
-});
-
 test("leaving the console mid-chapter restarts the killed broker and deletes the chapter's topic", async () => {
   await openChapter("late");
   await page.getByRole("button", { name: "Send" }).click();

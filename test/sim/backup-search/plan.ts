@@ -17,6 +17,8 @@ export interface Plan {
   readonly hasStandby: boolean;
   /** Whether all faults heal before the site is lost. */
   readonly endsCalmly: boolean;
+  /** The error of every wrong clock, in ms. By default, each has a random one. */
+  readonly clockErrorMs?: number;
 }
 
 export function drawPlan(random: SeededRandom): Plan {

@@ -97,7 +97,14 @@ export const PLANTED: readonly PlantedFault[] = [
   },
   {
     what: "a clock that is ahead makes the moments of another Kafka expire",
-    focus: { ...SMALL, isForeign: true, keepMs: 60_000, endsCalmly: false, kinds: ["setClock", "stopWriter"] },
+    focus: {
+      ...SMALL,
+      isForeign: true,
+      keepMs: 1_800_000,
+      clockErrorMs: 7_200_000,
+      endsCalmly: false,
+      kinds: ["setClock", "stopWriter", "stopWriter"],
+    },
     found: /has no complete moment|it selects the moment|is uncertain/,
     plant: () => returning(Room, "doubtOfClock", {}),
   },

@@ -111,7 +111,7 @@ export class Steps {
     const unit = random.chance(0.8)
       ? this.anyDestination().writer
       : random.pick([...writers, ...standbys.map(({ follower }) => follower)]);
-    const errorMs = random.pick(CLOCK_ERRORS_MS) * random.pick([1, -1]);
+    const errorMs = plan.clockErrorMs ?? random.pick(CLOCK_ERRORS_MS) * random.pick([1, -1]);
     unit.machine.wallOffsetMs = errorMs;
     // Another Kafka tells nobody its time, so a small step of the clock counts towards --keep-for.
     for (const { inspector } of plan.isForeign ? destinations : []) {
