@@ -16,7 +16,8 @@ test("the proof kills a leader under load, finds no anomaly, notices the fault, 
   const args = [PROOF, "--scenarios", "kill", "--clients", "kafkajs", "--network", "loopback"];
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
   assert.equal(status, 0, stdout + stderr);
-  assert.match(stdout, /^kill +\d{3,} +[1-9]\d* +[\d.]+ s +0 +ok$/m);
+  assert.match(stdout, /^kill +\d{3,} +[1-9]\d* +0 +ok$/m);
+  assert.match(stdout, /writes +transactions +commits\nkill( +[\d.]+ s){3}$/m);
   assert.match(stdout, /^1 passed, 0 failed$/m);
   const hasAlerts = hasPrometheus() || process.env.CI === "true";
   assert.match(
