@@ -114,6 +114,35 @@ test("another log's file that has the same first batch as a new segment is not s
   assert.deepEqual(cluster.read(), { values: ["same", "t"], errorCode: 0 });
 });
 
+test("a replica that has lost its announcements fetches its newest segments again, and reports no loss", () => {
+  const cluster = new StoryCluster().boot();
+  cluster.createTopic("t", [1, 2, 3], SMALL_SEGMENTS);
+  const values = write(cluster, "t", 2);
+  cluster.run(70_000);
+  const path = "/data/holdfast.announcements";
+  let earlier: Uint8Array = new Uint8Array();
+  cluster.prepare(3, ({ disk }) => (earlier = disk.readFile(path).slice()));
+  cluster.shutdown(1);
+  cluster.untilLeader(2);
+  values.push(...write(cluster, "t", 6));
+  cluster.kill(3);
+  cluster.prepare(3, ({ disk }) => disk.writeFileAtomicallySync(path, earlier));
+  cluster.start(1);
+  // The second start meets the batch that the first one has rejected.
+  const heal = cluster.isolate(3);
+  for (let start = 0; start < 2; start++) {
+    cluster.start(3);
+    cluster.run(500);
+    assert.deepEqual(cluster.node(3).logs?.log("t", 0)?.holes.all, []);
+    cluster.kill(3);
+  }
+  heal();
+  cluster.restart(3);
+  cluster.untilInSync();
+  assert.deepEqual(cluster.read().values, values);
+  assert.doesNotMatch(cluster.transcript(2000), /No replica has an intact copy/);
+});
+
 test("a follower compares a new log with its leader's if it has neither listed nor announced it", () => {
   const cluster = clusterWithOtherLog();
   createTopic(cluster);

@@ -18,6 +18,8 @@ function isExcused(path: string, flaw?: string): boolean {
 test("lost announcements excuse only a log that the start has ended at an unannounced batch", () => {
   assert.equal(isExcused("/data/holdfast.announcements", "unannounced"), true);
   assert.equal(isExcused("/data/holdfast.announcements", "bad-crc"), false);
+  assert.equal(isExcused("/data/holdfast.announcements", "rejected-before"), true);
+  assert.equal(isExcused("/data/holdfast.ends", "rejected-before"), false);
   assert.equal(isExcused("/data/holdfast.announcements"), false);
   assert.equal(isExcused("/data/holdfast.ends", "unannounced"), false);
   assert.equal(isExcused("/data/other-0/00000000000000000000.log", "unannounced"), false);

@@ -57,9 +57,10 @@ export class DamageChecker {
     }
   }
 
-  /** A start sets a log aside from a batch whose announcement is lost. */
+  /** A start sets a log aside from a batch whose announcement is lost, and the next start rejects it again. */
   onLoaded({ name }: PartitionChecker, log: LogProbe): void {
-    if (this.areAnnouncementsHit && log.recovery.flaw === "unannounced") this.hitFolders.add(name);
+    const { flaw } = log.recovery;
+    if (this.areAnnouncementsHit && (flaw === "unannounced" || flaw === "rejected-before")) this.hitFolders.add(name);
   }
 
   onRecovered(): void {

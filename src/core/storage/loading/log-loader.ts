@@ -250,6 +250,8 @@ export class LogLoader implements LoadPosition {
     const { log, nextOffset: from } = this;
     const { durableEnd } = this.plan;
     if (from >= durableEnd || this.isRestInJournal()) return false;
+    // Nothing would know the epochs of such a hole, so no replica could fill it.
+    if (from >= this.plan.savedEnd && (flaw.kind === "unannounced" || flaw.kind === "rejected-before")) return false;
     const nextBase = log.segments.all[this.index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER;
     const position = segment.size;
     const search = {
