@@ -127,3 +127,13 @@ test("lz4: a frame of one block has the same result as in the native decoder of 
   }
   assert.ok(decoded > 500, String(decoded));
 });
+
+test("lz4: a block with too few literals at its end is rejected, even if its last bytes match the content", () => {
+  // The block's last bytes are the distance of a match, a token and two literals. The content ends with the same five.
+  const ending = [8, 0, 0x20, 1, 2];
+  const block = [0x87, 8, 0, 0x20, 1, 2, 9, 9, 9, ...ending];
+  const frame = Uint8Array.of(4, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82, block.length, 0, 0, 0, ...block, 0, 0, 0, 0);
+  const compression = new NodeCompression();
+  assert.deepEqual([...compression.decompress(3, frame, 100).subarray(-5)], ending);
+  assert.throws(() => compression.decompress(3, frame, 100, true), /an lz4 block is invalid/);
+});

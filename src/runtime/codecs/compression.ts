@@ -85,7 +85,7 @@ export class NodeCompression implements Compression {
       throw new CompressionError((error as Error).message);
     }
     if (output.length > maxBytes) throw CompressionError.tooLarge(maxBytes);
-    if (codec === 3 && isStrict) checkLz4Framing(bytes, output, this.lz4 !== null);
+    if (codec === 3 && isStrict) checkLz4Framing(bytes, output.length);
     // Deno returns what it has decoded of a truncated frame, so stored frames are checked too.
     if (codec === 4) checkZstdFrames(bytes, isStrict);
     return toPlainBytes(output);

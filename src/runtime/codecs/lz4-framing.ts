@@ -17,12 +17,8 @@ import { LITERAL_TAIL, MATCH_MARGIN } from "./lz77.ts";
 const RESERVED_FLAGS = 0x03;
 const RESERVED_SIZE_BITS = 0x8f;
 
-/**
- * Throws CompressionError unless Apache Kafka accepts `frame`, which has been decompressed to `content`. Reading a
- * block's sequences takes as long as the native module needs to decompress it. So if that module has checked them,
- * they are read only if the block's end looks wrong.
- */
-export function checkLz4Framing(frame: Uint8Array, content: Uint8Array, areSequencesChecked: boolean): void {
+/** Throws CompressionError unless Apache Kafka accepts `frame`, which has been decompressed to `contentBytes` bytes. */
+export function checkLz4Framing(frame: Uint8Array, contentBytes: number): void {
   if (wordAt(frame, 0) !== MAGIC) throw new CompressionError("not an lz4 frame");
   const flags = frame[4];
   if ((flags & INDEPENDENT_BLOCKS) === 0)
@@ -37,37 +33,16 @@ export function checkLz4Framing(frame: Uint8Array, content: Uint8Array, areSeque
     const size = word & ~STORED;
     const blockEnd = at + 4 + size;
     if (size > maxBytes) throw new CompressionError("an lz4 block is larger than its frame allows");
-    const fullEnd = Math.min(content.length, start + maxBytes);
-    if (word >= STORED) start += size;
-    else if (areSequencesChecked && seemsToEndWell(frame, blockEnd, content, fullEnd, start + maxBytes))
-      start = fullEnd;
-    else start += checkSequences(frame.subarray(at + 4, blockEnd), maxBytes);
+    start += word >= STORED ? size : checkSequences(frame.subarray(at + 4, blockEnd), maxBytes);
     at = blockEnd + ((flags & BLOCK_CHECKSUMS) === 0 ? 0 : 4);
   }
   if ((flags & CONTENT_CHECKSUM) !== 0) wordAt(frame, at + 4);
-  if (start < content.length) throw new CompressionError("data follows the end of its lz4 frame");
+  if (start < contentBytes) throw new CompressionError("data follows the end of its lz4 frame");
 }
 
 function wordAt(frame: Uint8Array, at: number): number {
   if (at + 4 > frame.length) throw new CompressionError("its lz4 frame is unfinished");
   return (frame[at] | (frame[at + 1] << 8) | (frame[at + 2] << 16) | (frame[at + 3] << 24)) >>> 0;
-}
-
-/**
- * Returns whether a block ends like `content` at `end`: with enough literals, and with no match that begins too close
- * to `limit`. This finds an encoder's mistakes, but not a block that is crafted to look right.
- */
-function seemsToEndWell(frame: Uint8Array, blockEnd: number, content: Uint8Array, end: number, limit: number): boolean {
-  let literals = 0;
-  while (literals < MATCH_MARGIN && frame[blockEnd - literals - 1] === content[end - literals - 1]) literals++;
-  if (literals < LITERAL_TAIL) return false;
-  const [latestStart, matchEnd] = [limit - MATCH_MARGIN, end - literals];
-  if (matchEnd - MIN_MATCH_BYTES <= latestStart) return true;
-  // The distance of the last match precedes the last token, with one more byte in between if the match is long.
-  return [3, 4].some((back) => {
-    const distance = frame[blockEnd - literals - back] | (frame[blockEnd - literals - back + 1] << 8);
-    return content.subarray(latestStart, matchEnd).every((byte, i) => byte === content[latestStart + i - distance]);
-  });
 }
 
 /** Returns the decompressed size of a block. Throws CompressionError if Kafka's decoder would fail at it. */
