@@ -18,8 +18,7 @@ test("an idle producer is forgotten at the first check after producer.id.expirat
   assert.deepEqual([producersAfter(2000), producersAfter(3500)], [[7], []]);
 });
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
+const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const OFTEN = { "producer.id.expiration.check.interval.ms": "1000" };
 
@@ -66,11 +65,11 @@ test("a snapshot keeps the time of each producer's last append across a restart"
   assert.equal(backfill(cluster, 0), 251, "the producer is forgotten");
 });
 
-/** Asserts that a leader which has not seen the append recognizes a prompt retry, but soon frees the memory. */
-function assertKeepsBriefly(cluster: StoryCluster): void {
-  idle(cluster, 5 * MINUTE_MS);
+/** Asserts that a leader which has not seen the append keeps the producer as if it had. */
+function assertKeepsForADay(cluster: StoryCluster): void {
+  idle(cluster, 23 * HOUR_MS);
   assert.equal(backfill(cluster), 0, "the retry is recognized");
-  idle(cluster, 15 * MINUTE_MS);
+  idle(cluster, 2 * HOUR_MS);
   assert.equal(backfill(cluster), 1, "the producer is forgotten");
 }
 
@@ -80,7 +79,7 @@ test("a broker that has replayed its log after a crash recognizes a retry with o
   cluster.kill(1, true);
   cluster.restart(1);
   cluster.untilLeader(1);
-  assertKeepsBriefly(cluster);
+  assertKeepsForADay(cluster);
 });
 
 test("a leader that has just caught up recognizes a retry with old timestamps", () => {
@@ -91,5 +90,5 @@ test("a leader that has just caught up recognizes a retry with old timestamps", 
   cluster.untilInSync();
   cluster.shutdown(1);
   cluster.untilLeader(2);
-  assertKeepsBriefly(cluster);
+  assertKeepsForADay(cluster);
 });

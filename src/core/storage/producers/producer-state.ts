@@ -22,8 +22,6 @@ import { type BatchGuard, VerificationGuard } from "./verification-guard.ts";
 const WINDOW = 5;
 /** Number of expired producers that a replay keeps. The latest may be running, and merely use old timestamps. */
 const KEPT_EXPIRED = 100;
-/** Time after a replay for which those producers stay. Java retries for two minutes, and librdkafka for five. */
-const REPLAY_GRACE_MS = 600_000;
 
 /** One batch that a producer appended. */
 export interface ProducedBatch {
@@ -40,7 +38,7 @@ export class ProducerEntry {
   epoch = -1;
   coordinatorEpoch = -1;
   lastTimestamp = -1;
-  /** Time at which this replica last got a new batch of the producer; −1 if it has only copied or replayed old ones. */
+  /** Time at which this replica last got a batch of the producer; −1 for history that `removeExpired` has not dated. */
   appendedMs = -1;
   /** First offset of the open transaction; −1 if none is open. */
   transactionFirstOffset = -1;
@@ -348,6 +346,7 @@ export class ProducerState {
       this.entries.set(id, entry);
     }
     if (appendedMs >= 0) entry.appendedMs = appendedMs;
+    else if (entry.appendedMs >= 0) entry.appendedMs = Math.max(entry.appendedMs, this.replayedMs);
     entry.addBatch(producerEpoch(b, at), lastSequence(b, at), offset, lastOffsetDelta(b, at), maxTimestamp(b, at));
     if (isTransactional(b, at) && entry.transactionFirstOffset < 0) {
       entry.transactionFirstOffset = baseOffset(b, at);
@@ -417,10 +416,10 @@ export class ProducerState {
     const nowMs = clock.wallMs();
     // A time from a clock that was ahead must not keep producers until that date.
     this.replayedMs = Math.min(this.replayedMs, nowMs);
-    const awaitsRetries = nowMs - this.replayedMs < Math.min(REPLAY_GRACE_MS, expirationMs);
     for (const entry of this.entries.values()) {
-      entry.appendedMs = Math.min(entry.appendedMs, nowMs);
-      if (!awaitsRetries && isExpired(entry, clock, expirationMs)) this.entries.delete(entry.producerId);
+      // Some clients retry for ever, so a batch of unknown age counts as appended when this replica got it.
+      entry.appendedMs = Math.min(entry.appendedMs < 0 ? this.replayedMs : entry.appendedMs, nowMs);
+      if (isExpired(entry, clock, expirationMs)) this.entries.delete(entry.producerId);
     }
     for (const { producerId: id, createdMs } of this.guards.values()) {
       if (nowMs - createdMs >= expirationMs) this.guards.delete(id);
@@ -434,7 +433,7 @@ export class ProducerState {
 
   /**
    * Removes most expired producers. Called while a log's history is copied or replayed, which brings back every
-   * producer that it ever had, long before the next periodic check. The others stay long enough for a retry.
+   * producer that it ever had, long before the next periodic check. The others stay, in case they retry.
    */
   trimExpired({ ports: { clock }, config, hasCurrentConfig, isClockTrusted }: ExpiryContext, isLoading = false): void {
     this.replayedMs = clock.wallMs();
