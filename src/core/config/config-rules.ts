@@ -312,7 +312,7 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
     if (resource !== "" && WHOLE_CLUSTER_ONLY.has(name)) {
       return `This config can only be updated for the whole cluster, not for one broker: ${name}`;
     }
-    if (isFixedWhileRunning(name, text, definition) || name.startsWith(LOGIN_REFRESH)) {
+    if (isFixedWhileRunning(name, text, definition)) {
       return `A Holdfast broker cannot change this config while it runs: ${name}`;
     }
     const message = invalidValueMessage(definition, name, text);
@@ -325,7 +325,7 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
 export function isFixedWhileRunning(name: string, text: string, definition: ConfigDefinition): boolean {
   const accepted = ACCEPTED_CLASSES.get(definition.name);
   if (accepted !== undefined) return !accepted.test(text);
-  if (baseConfigName(name) === null) return FIXED_WHILE_RUNNING.has(name);
+  if (baseConfigName(name) === null) return FIXED_WHILE_RUNNING.has(name) || name.startsWith(LOGIN_REFRESH);
   // A config that has no effect may change in any way.
   return !definition.isIgnored && !isListenerTlsStore(name) && !LISTENER_LIMITS.includes(definition.name);
 }

@@ -24,11 +24,17 @@ export function checkDefaultDirectory(config: NodeConfig, list = entriesOf): Con
   return [{ name: "log.dirs", line: 0, reason, message: `log.dirs (not set): ${reason}.` }];
 }
 
-/** Returns the names in a directory, or none if it cannot be read. */
+/** Returns the names in a directory, or none if it does not exist. */
 function entriesOf(path: string): string[] {
   try {
     return readdirSync(path);
-  } catch {
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code !== "ENOENT")
+      throw new StartFailure(
+        `log.dirs is not set, and its default ${path} cannot be read: ${message}.`,
+        ExitCode.usage,
+      );
     return [];
   }
 }
