@@ -26,6 +26,11 @@ export interface Holes {
   /** Whether the producer state or a transaction index was built from a log with holes. */
   readonly needsReplay: boolean;
   stateOf(segment: Segment): SegmentState;
+  /**
+   * Returns whether `segment` has gaps, but no index that shows where its batches belong within them. It is neither
+   * read nor compacted until its repair has compared it with another replica.
+   */
+  isUnconfirmed(segment: Segment): boolean;
   /** Returns whether a read at `offset` fails until an operator gives up the damaged records. */
   isIrreparableAt(offset: number): boolean;
   /** Records a hole in `segment`. Further reports about the same segment add nothing. */

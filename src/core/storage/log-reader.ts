@@ -368,6 +368,11 @@ class DiskReader implements DiskReadCompletion {
         flaw === null
           ? (this.placement.check(buffer, at, this.position + at, endOffset)?.text ?? null)
           : `a batch header has an invalid ${flaw}`;
+      if (log.holes.isUnconfirmed(this.segment)) {
+        read.clear();
+        read.error = ErrorCode.CORRUPT_MESSAGE;
+        return true;
+      }
       if (problem !== null) {
         // The index of an earlier release has no checksum, so it may be what is wrong.
         const mayBeIndex = nextOffset < 0 && log.offsets.gaps.isInheritedAt(read.startOffset);

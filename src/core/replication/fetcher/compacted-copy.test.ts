@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { setBaseOffset, setPartitionLeaderEpoch } from "../../protocol/records/batch.ts";
 import { batchOf, offsetsOf, readNow } from "../../storage/testing/batches.ts";
 import { closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../../storage/testing/opened.ts";
+import { missingUpTo, repairWith } from "../../storage/testing/repairs.ts";
 import { appendCompacted } from "./compacted-copy.ts";
 
 const CONFIG = { compact: true };
@@ -61,7 +62,9 @@ for (const stop of ["a kill", "a power loss"]) {
   test(`a follower that has skipped more offsets than a segment can hold keeps its records after ${stop}`, () => {
     const stopped = afterFetches(FAR_OFFSETS);
     stopped.ports.settle();
-    const { ports, log, manager } = restart(stopped);
+    const restarted = restart(stopped);
+    repairWith(restarted, (_from, to) => missingUpTo(to));
+    const { ports, log, manager } = restarted;
     const served = FAR_OFFSETS.map((offset) => offsetsOf(readNow(ports, log, offset)).at(0)?.[0]);
     assert.deepEqual([served, log.damage, log.holes.all, manager.setAsideData], [FAR_OFFSETS, null, [], []]);
   });

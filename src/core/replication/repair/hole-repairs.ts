@@ -3,7 +3,12 @@ import type { Timer, TimerTask } from "../../ports/index.ts";
 import { ErrorCode } from "../../protocol/errors.ts";
 import { correctedBatch } from "../../storage/damage/bit-correction.ts";
 import { lostFilling } from "../../storage/damage/lost-filling.ts";
-import { type Filling, type HoleSource, SegmentRepair } from "../../storage/damage/segment-repair.ts";
+import {
+  type FetchPurpose,
+  type Filling,
+  type HoleSource,
+  SegmentRepair,
+} from "../../storage/damage/segment-repair.ts";
 import { mayBeCompacted } from "../../storage/damage/unlisted-gaps.ts";
 import { replayRepaired } from "../../storage/loading/log-replay.ts";
 import type { Log } from "../../storage/log.ts";
@@ -116,7 +121,7 @@ export class HoleRepairs implements TimerTask {
     } else {
       const { truncations } = log;
       const suppliers = new Set<number>();
-      const source: HoleSource = (from, to, done, isOptional) =>
+      const source: HoleSource = (from, to, done, purpose) =>
         this.ask(
           partition,
           log,
@@ -126,7 +131,7 @@ export class HoleRepairs implements TimerTask {
             segment,
             truncations,
             suppliers,
-            isOptional,
+            purpose,
             isAccepted: repair.accepting.length > 0,
             answers: [],
           },
@@ -199,13 +204,21 @@ export class HoleRepairs implements TimerTask {
   private withoutBatches(
     partition: Partition,
     log: Log,
-    { from, to, segment, truncations, isOptional, isAccepted, answers }: Search,
+    { from, to, segment, truncations, purpose, isAccepted, answers }: Search,
   ): Filling | null {
     const flaw = log.holes.of(segment);
     if (flaw === undefined || segment.isRemoved || log.failure !== null || to > log.appendEndOffset) return null;
     if (log.truncations !== truncations) return null;
     const isAnswered = answers.every(([, { kind }]) => kind !== "unavailable");
-    if (isOptional) return isAnswered || isAccepted ? { batches: EMPTY_BYTES, nextOffset: to, isMissing: true } : null;
+    if (purpose !== "hole") {
+      const { brokers } = this.manager.image.cluster;
+      const isOut = ([id, { kind }]: Search["answers"][number]): boolean =>
+        kind !== "unavailable" || brokers.get(id)?.fenced !== false;
+      // A leader must serve its records, so it does not wait for fenced brokers to confirm them.
+      const isFinal =
+        isAnswered || isAccepted || (purpose === "comparison" && partition.isLeader && answers.every(isOut));
+      return isFinal ? { batches: EMPTY_BYTES, nextOffset: to, isMissing: true } : null;
+    }
     const ofLeader = answers.find(([id]) => id === partition.leaderId)?.[1];
     const deleted = (isAnswered ? answers.map(([, answer]) => answer) : [ofLeader]).find(
       (each) => each?.kind === "deleted",
@@ -259,7 +272,7 @@ interface Search {
   readonly truncations: number;
   /** The brokers that have supplied this repair. If one fails, it starts again, so as not to mix their compactions. */
   readonly suppliers: Set<number>;
-  readonly isOptional: boolean;
+  readonly purpose: FetchPurpose;
   readonly isAccepted: boolean;
   readonly answers: [brokerId: number, answer: PeerAnswer][];
 }

@@ -172,7 +172,7 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
     log.guard(() => {
       flaw = this.placement.check(buffer, at, position + at, log.segments.endOffsetOf(segment))?.text ?? null;
     });
-    return flaw === null;
+    return flaw === null && !log.holes.isUnconfirmed(segment);
   }
 
   private finishPiece(flaw: string | null): void {

@@ -22,7 +22,17 @@ export interface SegmentFlaw {
   readonly isUnlistedGap: boolean;
   /** Whether every other replica has reported that it cannot fill a hole. */
   isIrreparable: boolean;
+  /** Whether the only reason for the repair is that a start has indexed gaps again, which needs no fault. */
+  readonly isReindexed?: boolean;
 }
+
+export const NO_DAMAGE: SegmentFlaw = {
+  holes: [],
+  isSurveyed: false,
+  isCut: false,
+  isUnlistedGap: false,
+  isIrreparable: false,
+};
 
 /**
  * The segments of a log that must be repaired. The rest of the log stays readable, and the log
@@ -69,6 +79,12 @@ export class LogHoles implements Holes {
     return this.flaws?.get(segment);
   }
 
+  isUnconfirmed(segment: Segment): boolean {
+    const { offsets, segments } = this.log;
+    if (!segment.offsetIndex.isDamaged || !offsets.gaps.isCompactedAt(segment.baseOffset)) return false;
+    return !offsets.gaps.isInheritedAt(segments.endOffsetOf(segment) - 1);
+  }
+
   isIrreparableAt(offset: number): boolean {
     const { log } = this;
     return this.of(log.segments.segmentFor(offset))?.isIrreparable === true;
@@ -98,7 +114,13 @@ export class LogHoles implements Holes {
   addRebuild(segment: Segment, path: string): void {
     if (segment.isRemoved || this.of(segment) !== undefined) return;
     this.log.context.ports.logger.warn("A file of a segment is damaged or missing, and will be rebuilt.", { path });
-    this.flag(segment, { holes: [], isSurveyed: false, isCut: false, isUnlistedGap: false, isIrreparable: false });
+    this.flag(segment, { ...NO_DAMAGE });
+  }
+
+  /** Records that the index of a segment with gaps was built from its batches, and so cannot confirm their offsets. */
+  addReindexed(segment: Segment): void {
+    segment.offsetIndex.isDamaged = true;
+    if (this.of(segment) === undefined) this.flag(segment, { ...NO_DAMAGE, isReindexed: true });
   }
 
   onTruncated(segment: Segment, endOffset: number): void {

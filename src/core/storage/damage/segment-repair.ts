@@ -16,13 +16,13 @@ import type { LogHole } from "../holes.ts";
 import { requireReplayFrom } from "../loading/log-replay.ts";
 import type { Log } from "../log.ts";
 import type { Segment } from "../segment.ts";
-import type { SegmentFlaw } from "./log-holes.ts";
+import { NO_DAMAGE, type SegmentFlaw } from "./log-holes.ts";
 import { findMissingSegments, restoreLostDirectory } from "./lost-files.ts";
+import { findMovedBatch, type OtherBatches } from "./moved-batches.ts";
 import { INDEX_REPAIR, recordRepair } from "./repair-stats.ts";
 import { SegmentRewrite } from "./segment-rewrite.ts";
 import { type IntactRun, SegmentSurvey } from "./segment-survey.ts";
 
-const INTACT: SegmentFlaw = { holes: [], isSurveyed: false, isCut: false, isUnlistedGap: false, isIrreparable: false };
 const COPY_BYTES = 1048576;
 const RECOVERY_POINT_POLL_MS = 10;
 const MAX_SEGMENT_BYTES = 2147483647;
@@ -37,19 +37,22 @@ export interface Filling {
   readonly isLost?: boolean;
   /** Whether `batches` is this replica's own batch, with a flipped bit corrected. */
   readonly isCorrected?: boolean;
-  /** Whether no other replica has these optional offsets, so that `batches` is empty. */
+  /** Whether no other replica has these offsets of a replacement or comparison, so that `batches` is empty. */
   readonly isMissing?: boolean;
 }
 
 /**
- * Fetches batches for the offsets `[from, to)`. Calls `done` with null if there are none now. `isOptional` says that
- * the log has some of them, so that they must not be reported as lost.
+ * Why a repair fetches batches. The log has some of the offsets of a `replacement` or a `comparison`, so those must not
+ * be reported as lost.
  */
+export type FetchPurpose = "hole" | "replacement" | "comparison";
+
+/** Fetches batches for the offsets `[from, to)`. Calls `done` with null if there are none now. */
 export type HoleSource = (
   from: number,
   to: number,
   done: (filling: Filling | null) => void,
-  isOptional: boolean,
+  purpose: FetchPurpose,
 ) => void;
 
 /** Ends a repair that cannot succeed now. */
@@ -80,7 +83,7 @@ export class SegmentRepair {
   constructor(log: Log, segment: Segment, source: HoleSource) {
     this.log = log;
     this.segment = segment;
-    this.flaw = log.holes.of(segment) ?? INTACT;
+    this.flaw = log.holes.of(segment) ?? NO_DAMAGE;
     this.source = source;
     this.truncations = log.truncations;
   }
@@ -124,6 +127,7 @@ export class SegmentRepair {
     if (log.isTruncating) throw new RepairEnded();
     if (segment === log.activeSegment) {
       if (segment.baseOffset === log.appendEndOffset) {
+        segment.offsetIndex.reset();
         log.holes.remove(segment);
         return;
       }
@@ -135,8 +139,7 @@ export class SegmentRepair {
     if (log.compaction !== null) throw new RepairEnded();
     // Ask for the known holes first, so that a retry does not read the segment again in vain.
     if (flaw.isSurveyed) for (const hole of flaw.holes) yield* this.fetch(hole.from, hole.to);
-    const survey = new SegmentSurvey(log, segment, flaw.isCut);
-    while (!survey.step()) yield* this.nextTurn();
+    const survey = yield* this.survey();
     flaw.holes = survey.holes;
     flaw.isSurveyed = true;
     const rewrite = yield* this.assemble(survey);
@@ -152,6 +155,29 @@ export class SegmentRepair {
       const repair = new SegmentRepair(log, each, this.source);
       yield* repair.orAbort(repair.replace());
     }
+  }
+
+  /** Finds the segment's holes. These include the batches that another replica has at other offsets. */
+  private *survey(): Task<SegmentSurvey> {
+    const { log, segment, flaw } = this;
+    const moved: number[] = [];
+    for (;;) {
+      const survey = new SegmentSurvey(log, segment, flaw.isCut, moved);
+      while (!survey.step()) yield* this.nextTurn();
+      if (!log.holes.isUnconfirmed(segment) || survey.runs.length === 0) return survey;
+      const position = yield* findMovedBatch(log, segment, survey.runs, (from) => this.fetchToCompare(from));
+      if (position < 0) return survey;
+      moved.push(position);
+      const detail = `another replica has a batch at another offset, in ${segment.path} at ${position}`;
+      // A start may have put that offset into the transaction index.
+      if (log.segments.all.some(({ transactionIndex }) => transactionIndex.count > 0))
+        requireReplayFrom(log, segment.baseOffset, detail);
+    }
+  }
+
+  private *fetchToCompare(from: number): ReturnType<OtherBatches> {
+    const filling = yield* this.fetch(from, this.log.segments.endOffsetOf(this.segment), "comparison");
+    return filling.isMissing === true ? null : filling;
   }
 
   private *flush(): Task {
@@ -182,7 +208,7 @@ export class SegmentRepair {
     const segments = log.segments.all.slice(0, -1).filter(({ baseOffset }) => baseOffset < limit);
     for (const [from, to] of segments.map((each) => [each.baseOffset, log.segments.endOffsetOf(each)])) {
       for (let offset = from, bytes = 0; offset < to;) {
-        const { batches, nextOffset, isMissing } = yield* this.fetch(offset, to, true);
+        const { batches, nextOffset, isMissing } = yield* this.fetch(offset, to, "replacement");
         bytes += batches.length;
         if (isMissing === true || bytes > MAX_SEGMENT_BYTES) return [];
         offset = nextOffset;
@@ -199,7 +225,7 @@ export class SegmentRepair {
     const survey = new SegmentSurvey(log, segment, flaw.isCut);
     const rewrite = new SegmentRewrite(log, segment);
     this.rewrite = rewrite;
-    yield* this.fill(rewrite, { from: segment.baseOffset, to: log.segments.endOffsetOf(segment) }, true);
+    yield* this.fill(rewrite, { from: segment.baseOffset, to: log.segments.endOffsetOf(segment) }, "replacement");
     yield* this.swap(survey, rewrite);
   }
 
@@ -215,8 +241,8 @@ export class SegmentRepair {
     const corrected = this.correctedBatches > 0 ? "an operator had a flipped bit corrected" : null;
     const reason = this.lostOffsets > 0 ? "an operator gave up its damaged records" : corrected;
     yield* this.step((resume) => rewrite.finish(reason, resume));
-    if (flaw === INTACT) log.context.repairStats.repairedBytes += this.fetchedBytes;
-    else this.report();
+    if (flaw === NO_DAMAGE) log.context.repairStats.repairedBytes += this.fetchedBytes;
+    else if (flaw.isReindexed !== true || flaw.holes.length > 0) this.report();
   }
 
   /**
@@ -264,10 +290,10 @@ export class SegmentRepair {
     return bytes;
   }
 
-  private *fill(rewrite: SegmentRewrite, hole: Pick<LogHole, "from" | "to">, isOptional = false): Task {
+  private *fill(rewrite: SegmentRewrite, hole: Pick<LogHole, "from" | "to">, purpose: FetchPurpose = "hole"): Task {
     const { log } = this;
     for (let offset = hole.from; offset < hole.to;) {
-      const filling = yield* this.fetch(offset, hole.to, isOptional);
+      const filling = yield* this.fetch(offset, hole.to, purpose);
       const { batches, nextOffset, state, isLost, isCorrected, isMissing } = filling;
       if (isMissing === true) throw new RepairEnded();
       assert(nextOffset > offset && nextOffset <= hole.to, "a repair must advance, and stay within its hole");
@@ -280,7 +306,8 @@ export class SegmentRepair {
       this.hasFetchedTransactions ||= hasTransactions(batches);
       this.hasFetchedCompacted ||= isCompacted(batches, offset);
       if (state !== undefined) this.fetchedState = joined(this.fetchedState, state, offset, nextOffset);
-      if (isOptional && rewrite.target.size + batches.length > MAX_SEGMENT_BYTES) throw new RepairEnded();
+      if (purpose === "replacement" && rewrite.target.size + batches.length > MAX_SEGMENT_BYTES)
+        throw new RepairEnded();
       // Without an inventory, the transaction indexes may have been built or accepted across this hole.
       if (log.offsets.gaps.isInheritedAt(offset) && !this.segment.needsReplay && this.hasFetchedTransactions)
         requireReplayFrom(log, offset, `transactions were missing from ${this.segment.path}`);
@@ -293,7 +320,7 @@ export class SegmentRepair {
     }
   }
 
-  private *fetch(from: number, to: number, isOptional = false): Task<Filling> {
+  private *fetch(from: number, to: number, purpose: FetchPurpose = "hole"): Task<Filling> {
     const start = Math.max(from, this.log.localLogStartOffset);
     let filling: Filling | null = { batches: new Uint8Array(0), nextOffset: to };
     if (start < to) {
@@ -305,7 +332,7 @@ export class SegmentRepair {
             filling = result;
             resume(result !== null);
           },
-          isOptional,
+          purpose,
         ),
       );
     }

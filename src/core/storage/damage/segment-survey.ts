@@ -1,6 +1,6 @@
 import { baseOffset, computeCrc, crc } from "../../protocol/records/batch.ts";
 import { BatchPlacement } from "../batch-placement.ts";
-import { BAD_CRC, type Flaw } from "../flaw.ts";
+import { BAD_CRC, type Flaw, wrongOffset } from "../flaw.ts";
 import type { LogHole } from "../holes.ts";
 import type { Log } from "../log.ts";
 import { SegmentScan } from "../log-scan.ts";
@@ -30,6 +30,7 @@ export class SegmentSurvey {
   private readonly endOffset: number;
   private readonly limit: number;
   private readonly isCut: boolean;
+  private readonly moved: readonly number[];
   private placement: BatchPlacement;
   private position = 0;
   /** Offset after the last intact batch. */
@@ -37,7 +38,9 @@ export class SegmentSurvey {
   /** Why the bytes after the last intact batch are not usable; null if there are none. */
   private flaw: string | null = null;
 
-  constructor(log: Log, segment: Segment, isCut: boolean) {
+  /** `moved` has the positions of batches that are known to have wrong offsets. */
+  constructor(log: Log, segment: Segment, isCut: boolean, moved: readonly number[] = []) {
+    this.moved = moved;
     this.log = log;
     this.segment = segment;
     this.endOffset = log.segments.endOffsetOf(segment);
@@ -54,6 +57,10 @@ export class SegmentSurvey {
     return this.parts.filter((part) => "from" in part);
   }
 
+  get runs(): IntactRun[] {
+    return this.parts.filter((part) => "end" in part);
+  }
+
   step(): boolean {
     const { log, segment, endOffset } = this;
     const scan = new SegmentScan(log.context, segment, this.position, this.limit);
@@ -65,6 +72,7 @@ export class SegmentSurvey {
       if (crc(bytes, at) !== computeCrc(log.context.ports.digest, bytes, at)) {
         return this.skipDamage(BAD_CRC);
       }
+      if (this.moved.includes(this.position)) return this.skipDamage(wrongOffset(baseOffset(bytes, at)));
       const flaw = this.placement.check(bytes, at, this.position, endOffset);
       if (flaw !== null) return this.skipDamage(flaw);
       this.addHole(baseOffset(bytes, at), this.position);
@@ -82,7 +90,8 @@ export class SegmentSurvey {
     this.flaw ??= `${flaw.text}, in ${segment.path} at ${position}`;
     if (flaw.kind === "foreign-file") return this.finish();
     const search = { position, limit, minOffset: intactEnd, maxOffset: this.endOffset - 1 };
-    const next = this.followsGap() ?? findNextBatch(log.context, segment, search);
+    const next =
+      (this.moved.includes(position) ? null : this.followsGap()) ?? findNextBatch(log.context, segment, search);
     if (next === null) return this.finish();
     this.position = next.position;
     this.placement = new BatchPlacement(log, segment, next.baseOffset);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { baseOffset, batchBytes, lastOffset } from "../../protocol/records/batch.ts";
 import { readNow } from "../testing/batches.ts";
 import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.ts";
-import { SegmentRepair } from "./segment-repair.ts";
+import { repairWith } from "../testing/repairs.ts";
 
 // No CRC covers a batch's base offset. These tests flip its bits near the log's start, where offsets may be missing.
 
@@ -40,18 +40,13 @@ function intactBatchAt(offset: number): Uint8Array {
 }
 
 /** Repairs all holes, and returns the offsets that had to be fetched. */
-function repairAll({ ports, log }: OpenedLog): number[] {
+function repairAll(opened: OpenedLog): number[] {
   const fetched: number[] = [];
-  for (const segment of log.holes.segments) {
-    const results: boolean[] = [];
-    new SegmentRepair(log, segment, (from, _to, done) => {
-      fetched.push(from);
-      const batches = intactBatchAt(from);
-      ports.timers.schedule(0, { onTimer: () => done({ batches, nextOffset: lastOffset(batches, 0) + 1 }) });
-    }).start((isRepaired) => results.push(isRepaired));
-    while (results.length === 0) ports.advance(1);
-    assert.deepEqual(results, [true]);
-  }
+  repairWith(opened, (from) => {
+    fetched.push(from);
+    const batches = intactBatchAt(from);
+    return { batches, nextOffset: lastOffset(batches, 0) + 1 };
+  });
   return fetched;
 }
 

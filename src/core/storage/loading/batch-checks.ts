@@ -83,6 +83,8 @@ interface FlawRule {
   readonly mayTrustFile: boolean;
   /** Whether the flaw proves damage even above the durable end, where it would otherwise be a torn write. */
   readonly provesDamage: "always" | "never" | "in a topic";
+  /** Whether nothing vouches for the epochs from this batch on, unless they were saved. */
+  readonly hasUnknownEpoch?: true;
 }
 
 /** What each kind of flaw means. */
@@ -90,7 +92,7 @@ export const FLAW_RULES: Readonly<Record<FlawKind, FlawRule>> = {
   unreadable: { mayTrustFile: true, provesDamage: "never" },
   "bad-crc": { mayTrustFile: true, provesDamage: "never" },
   "foreign-file": { mayTrustFile: false, provesDamage: "never" },
-  "rejected-before": { mayTrustFile: false, provesDamage: "always" },
+  "rejected-before": { mayTrustFile: false, provesDamage: "always", hasUnknownEpoch: true },
   "after-clean-end": { mayTrustFile: true, provesDamage: "always" },
   overlap: { mayTrustFile: true, provesDamage: "never" },
   "out-of-range": { mayTrustFile: true, provesDamage: "never" },
@@ -100,7 +102,7 @@ export const FLAW_RULES: Readonly<Record<FlawKind, FlawRule>> = {
   "decreasing-epoch": { mayTrustFile: true, provesDamage: "never" },
   "wrong-epoch": { mayTrustFile: true, provesDamage: "never" },
   // A power failure can keep a batch and lose its announcement.
-  unannounced: { mayTrustFile: false, provesDamage: "never" },
+  unannounced: { mayTrustFile: false, provesDamage: "never", hasUnknownEpoch: true },
   "missing-segment": { mayTrustFile: true, provesDamage: "never" },
 };
 

@@ -214,8 +214,10 @@ export class LogLoader implements LoadPosition {
       const first = baseOffset(bytes, at);
       flaw = flawOf(this.plan, this, segment, bytes, at);
       if (flaw !== null) break;
-      if (first > this.nextOffset && this.indexedOffset < 0 && !log.offsets.gaps.isInheritedAt(first))
-        log.offsets.gaps.allowBelow(first);
+      if (this.indexedOffset < 0 && !log.offsets.gaps.isInheritedAt(first)) {
+        if (first > this.nextOffset) log.offsets.gaps.allowBelow(first);
+        if (log.offsets.gaps.isCompactedAt(this.nextOffset)) log.holes.addReindexed(segment);
+      }
       this.indexedOffset = -1;
       this.nextOffset = lastOffset(bytes, at) + 1;
       segment.append(bytes, at, log.config);
@@ -251,7 +253,7 @@ export class LogLoader implements LoadPosition {
     const { durableEnd } = this.plan;
     if (from >= durableEnd || this.isRestInJournal()) return false;
     // Nothing would know the epochs of such a hole, so no replica could fill it.
-    if (from >= this.plan.savedEnd && (flaw.kind === "unannounced" || flaw.kind === "rejected-before")) return false;
+    if (from >= this.plan.savedEnd && FLAW_RULES[flaw.kind].hasUnknownEpoch === true) return false;
     const nextBase = log.segments.all[this.index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER;
     const position = segment.size;
     const search = {
