@@ -24,7 +24,7 @@ function restartedLog(damage: (closed: OpenedLog) => void = () => {}): OpenedLog
 function repair({ ports, log }: OpenedLog, source: HoleSource): boolean {
   const results: boolean[] = [];
   const later: HoleSource = (from, to, done) =>
-    ports.timers.schedule(0, { onTimer: () => source(from, to, done, false) });
+    ports.timers.schedule(0, { onTimer: () => source(from, to, done, "hole") });
   new SegmentRepair(log, log.holes.segments[0], later).start((isRepaired) => results.push(isRepaired));
   while (results.length === 0) ports.advance(1);
   return results[0];
