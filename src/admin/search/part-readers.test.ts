@@ -25,6 +25,7 @@ test("a schema file reads data with and without a schema id", () => {
   for (const hex of ["0e", "00000000090e"]) assert.equal(avro.read(bytes(hex)).json, '{"n":7}');
   for (const hex of ["0807", "000000000902020807"]) assert.equal(protobuf.read(bytes(hex)).json, '{"n":7}');
   assert.match(avro.read(bytes("0e0e")).problem ?? "", /does not match a\.avsc/);
+  assert.match(avro.read(bytes("c30101020304050607080e")).problem ?? "", /single-object encoding/);
   assert.throws(() => schemaReader({ files, message: "C" }), /no message C, only shop\.A, shop\.B/);
   assert.throws(() => schemaReader({ files: [{ name: "a.avsc", text: "{" }] }), /a\.avsc cannot be used/);
 });

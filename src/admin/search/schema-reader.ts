@@ -14,6 +14,10 @@ import type { PartContent, PartReader } from "./part-readers.ts";
 
 /** Length of the zero byte and schema id that a registry's serializers put first. */
 const FRAME_BYTES = 5;
+/** Length of the marker and fingerprint with which Avro's single-object encoding begins. */
+const SINGLE_OBJECT_BYTES = 10;
+const SINGLE_OBJECT =
+  "It has Avro's single-object encoding (C3 01 and a fingerprint), as toByteBuffer() writes it, which Holdfast does not read.";
 
 /** Returns a reader for data of a schema file, with or without a schema id. Throws a `Failure` if the file is invalid. */
 export function schemaReader(format: SchemaFormat): PartReader {
@@ -41,7 +45,9 @@ function avroReader({ files: [main, ...others] }: SchemaFormat): PartReader {
     name,
     read(bytes) {
       const plain = decode(bytes);
-      return plain.problem !== undefined && mayBeFramed(bytes) ? decode(bytes.subarray(FRAME_BYTES)) : plain;
+      if (plain.problem === undefined) return plain;
+      if (mayBeFramed(bytes)) return decode(bytes.subarray(FRAME_BYTES));
+      return isSingleObject(bytes) ? { problem: SINGLE_OBJECT } : plain;
     },
   };
 }
@@ -89,6 +95,10 @@ function protobufReader({ files, message }: SchemaFormat): PartReader {
 
 function mayBeFramed(bytes: Uint8Array): boolean {
   return bytes[0] === 0 && bytes.length > FRAME_BYTES;
+}
+
+function isSingleObject(bytes: Uint8Array): boolean {
+  return bytes[0] === 0xc3 && bytes[1] === 0x01 && bytes.length >= SINGLE_OBJECT_BYTES;
 }
 
 function orProblem(name: string, decode: () => PartContent): PartContent {
