@@ -3,8 +3,9 @@ import { counted, table } from "./output.ts";
 
 export function clientsText({ clients, unreportedBrokers }: ClientsReport): string {
   const risky = clients.filter(({ risks }) => risks.length > 0).length;
-  const rows = clients.map(({ clientId, software, host, settings, risks }) => [
-    ...[clientId, software, host].map((text) => text || "-"),
+  const hasUsers = clients.some(({ user }) => user !== "User:ANONYMOUS");
+  const rows = clients.map(({ clientId, software, host, user, settings, risks }) => [
+    ...[clientId, software, host, ...(hasUsers ? [user] : [])].map((text) => text || "-"),
     risks.map(({ kind }) => kind).join(", ") || "-",
     settings.join(", "),
   ]);
@@ -12,7 +13,8 @@ export function clientsText({ clients, unreportedBrokers }: ClientsReport): stri
   const brokers = `${unreportedBrokers.length === 1 ? "broker" : "brokers"} ${unreportedBrokers.join(", ")}`;
   return [
     `${counted(clients.length, "client")} found, ${risky} with risky settings.`,
-    rows.length > 0 && table(["client id", "software", "host", "risks", "settings"], rows),
+    rows.length > 0 &&
+      table(["client id", "software", "host", ...(hasUsers ? ["user"] : []), "risks", "settings"], rows),
     [...remedies].join("\n"),
     unreportedBrokers.length > 0 && `The clients of ${brokers} are unknown. Only running Holdfast brokers report them.`,
   ]
