@@ -9,6 +9,7 @@ import { type Codec, createCodec } from "../schemas/codec.ts";
 import { protobufBody } from "../schemas/message-index.ts";
 import { type DataWithSchemaId, type SchemaPart, splitSchemaId } from "../schemas/schema-id.ts";
 import { DecodingError } from "../schemas/shown-value.ts";
+import { runWithin } from "../schemas/time-limit.ts";
 import { EncodingError } from "../schemas/typed-value.ts";
 import { Unavailable } from "./errors.ts";
 import { referencedTexts } from "./references.ts";
@@ -16,7 +17,6 @@ import type { Registry } from "./registry.ts";
 import { giveWay } from "./scheduling.ts";
 import type { StoredVersion } from "./state.ts";
 import { contextOf } from "./subject-names.ts";
-import { runWithin } from "./time-limit.ts";
 
 const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024;
 const RECORDS_AT_ONCE = 1000;

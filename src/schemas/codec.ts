@@ -80,7 +80,7 @@ function jsonCodec(text: string, references: readonly Reference[]): Codec {
   };
   const check = (json: string): void => {
     parseValue(json);
-    validator.check(schema(), JSON.parse(json));
+    validator.check(schema(), JSON.parse(json), json.length);
   };
   return {
     decode(bytes) {

@@ -1,6 +1,8 @@
 // Formats JSON without parsing its values. JSON.parse would lose digits of long numbers and the
 // order of numeric keys.
 
+/** Deeper levels get no more indentation, which would otherwise grow with the square of the text's length. */
+const MAX_INDENT_LEVELS = 64;
 const WORD = /[^\s"{}[\]:,]+/y;
 
 /**
@@ -11,7 +13,7 @@ export function indentJson(text: string): string | null {
   const parts: string[] = [];
   let depth = 0;
   let isJustOpened = false;
-  const newLine = (): number => parts.push(`\n${"  ".repeat(depth)}`);
+  const newLine = (): number => parts.push(`\n${"  ".repeat(Math.min(depth, MAX_INDENT_LEVELS))}`);
   for (const token of tokenize(text)) {
     if (token === "{" || token === "[") {
       parts.push(token);

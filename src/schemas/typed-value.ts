@@ -20,6 +20,12 @@ export function notAllowed(place: string, value: Json | undefined, allowed: stri
   return new EncodingError(`${name} is ${describeJson(value)}; expected ${allowed}.`);
 }
 
+export function throwTooSlow(limitMs: number): never {
+  throw new EncodingError(
+    `Checking the value takes more than ${limitMs} ms. A common cause is a pattern with nested repetition, such as (a+)*, and text that does not match it.`,
+  );
+}
+
 /** Returns a value as JSON for an error message, truncated if it is long. */
 export function abbreviatedJson(value: unknown): string {
   const text = JSON.stringify(value);

@@ -6,7 +6,8 @@ import type { Admin } from "../admin.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import type { ReadRecord } from "../records/record-reader.ts";
 import type { RecordDecoder } from "../registry/record-decoder.ts";
-import { hasFilter, Matcher, type RecordFilter } from "../search/record-filter.ts";
+import { LimitedMatcher } from "../search/limited-matcher.ts";
+import { hasFilter, type Matcher, type RecordFilter } from "../search/record-filter.ts";
 import type { SearchedRecord } from "../search/record-view.ts";
 import { openTransactionNotes, type SearchBounds, searchBounds, searchRecords } from "../search/search-records.ts";
 import { copyRecord } from "../search/search-step.ts";
@@ -95,7 +96,7 @@ export class LetterReader {
     this.ports = ports;
     this.selection = selection;
     this.originals = new Originals(admin, ports, selection.content);
-    this.matcher = new Matcher(selection.filter, selection.decoder?.decodeForFilter);
+    this.matcher = new LimitedMatcher(selection.filter, selection.decoder?.decodeForFilter);
   }
 
   /** Calls `onLetter` for each selected dead letter within `bounds`, until it returns false. Returns the rest. */

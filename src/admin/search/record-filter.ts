@@ -22,6 +22,8 @@ export interface RecordFilter {
 
 /** Maximum length of a piece of JSON that is found with any spacing. Regular expressions have a size limit. */
 const MAX_SPACED_CHARS = 2_000;
+/** Maximum length of a request's filter as JSON. */
+const MAX_FILTER_CHARS = 100_000;
 
 export function hasFilter({ contains, key, header, where, since, until }: RecordFilter): boolean {
   return [contains, key, header?.[0], where?.[0], since, until].some((each) => each !== undefined);
@@ -30,6 +32,9 @@ export function hasFilter({ contains, key, header, where, since, until }: Record
 /** Validates a filter from a request. Throws a `Failure` that names the invalid part. */
 export function parseFilter(json: unknown = {}): RecordFilter {
   if (typeof json !== "object" || json === null) throw new Failure("filter must be an object.");
+  const { length } = JSON.stringify(json);
+  if (length > MAX_FILTER_CHARS)
+    throw new Failure(`filter has ${length} characters, but at most ${MAX_FILTER_CHARS} are allowed.`);
   for (const [name, value] of Object.entries(json)) {
     const expect = (isValid: boolean, what: string): void => {
       if (!isValid) throw new Failure(`filter.${name} is ${JSON.stringify(value)}, but must be ${what}.`);

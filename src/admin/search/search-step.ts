@@ -31,8 +31,9 @@ const MAX_LEADERS = 4;
 const FIRST_WINDOW_OFFSETS = 1_000;
 const WINDOW_GROWTH = 8;
 const MAX_WINDOW_BYTES = 32 * 1024 * 1024;
-/** Bytes of records after which the console's other requests get a turn. */
+/** Bytes of records, or time in ns, after which the console's other requests get a turn. */
 const TURN_BYTES = 2 * 1024 * 1024;
+const TURN_NS = 50e6;
 const MAX_WAIT_MS = 500;
 const RETRY_PAUSE_MS = 200;
 const RETRY_LIMIT_MS = 20_000;
@@ -67,6 +68,7 @@ class SearchStep {
   private readonly problems: string[] = [];
   private found: ReadRecord[] = [];
   private turnBytes = 0;
+  private turnStartNs = 0;
   private wantsMore = true;
 
   constructor(admin: RecordSource, topic: string, ports: RecordPorts, options: StepOptions) {
@@ -91,6 +93,7 @@ class SearchStep {
         return this.fetch(leader, topicId, wanted);
       }),
     );
+    this.turnStartNs = admin.runtime.monotonicNs();
     for (const response of responses) {
       const isEmpty = response.every(({ records }) => !records?.length);
       for (const fetched of response) {
@@ -166,6 +169,7 @@ class SearchStep {
       const { offset, timestamp, exactTimestamp, key, value, headers } = batch;
       const record = { topic, partition, offset, timestamp, exactTimestamp, key, value, headers };
       if (!options.isNewestFirst || cursor.timestamp === undefined) cursor.timestamp = timestamp;
+      if (this.admin.runtime.monotonicNs() - this.turnStartNs > TURN_NS) await this.endTurn();
       const loading = options.prepare?.(record);
       if (loading) await loading;
       this.turnBytes += batch.end - batch.start;
@@ -176,10 +180,15 @@ class SearchStep {
       else this.wantsMore = await options.onMatch(match);
       if (!this.wantsMore) return;
     }
-    if (this.turnBytes < TURN_BYTES) return;
+    if (this.turnBytes >= TURN_BYTES) await this.endTurn();
+  }
+
+  private async endTurn(): Promise<void> {
+    const { runtime } = this.admin;
     this.turnBytes = 0;
-    this.found = firstMatches(this.found, options);
-    await this.admin.runtime.pause(0);
+    this.found = firstMatches(this.found, this.options);
+    await runtime.pause(0);
+    this.turnStartNs = runtime.monotonicNs();
   }
 
   private async onError(cursor: SearchCursor, leader: number, errorCode: number): Promise<void> {

@@ -1,6 +1,7 @@
 import { type OutputUnit, type SchemaObject, Validator } from "@cfworker/json-schema";
 import { type Json, JsonNumber } from "../json-tree.ts";
-import { EncodingError } from "../typed-value.ts";
+import { withTimeLimit } from "../time-limit.ts";
+import { EncodingError, throwTooSlow } from "../typed-value.ts";
 import { toEncodingError } from "./json-errors.ts";
 import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.ts";
 import { BOUNDS, boundsOf, itemKeywords } from "./json-shapes.ts";
@@ -12,6 +13,8 @@ const SCHEMA_KEYWORDS = [
   ...["not", "propertyNames", "additionalProperties", "unevaluatedProperties"],
   ...["contains", "unevaluatedItems"],
 ];
+/** Keywords with which even a short value can take very long. */
+const COSTLY_KEYWORDS = ["pattern", "patternProperties", "format", "uniqueItems", ...REFERENCE_KEYWORDS];
 /** Matches the library's error for a reference to a schema that it does not have. */
 const UNRESOLVED = /^Unresolved \$ref "([^"]*)"/;
 const HOST_LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
@@ -28,26 +31,35 @@ export class JsonValidator {
   /** Why the library has no schema at an address. That matters only to a value which reaches it. */
   private readonly problems = new Map<string, Error>();
   private count = 0;
+  private mayBeSlow = false;
 
-  /** Throws an `EncodingError` if the value does not match, or if it reaches a part that cannot be checked. */
-  check(schema: Subschema, value: unknown): void {
-    const errors = this.errorsOf(schema, value);
+  /**
+   * Throws an `EncodingError` if the value does not match, reaches a part that cannot be checked, or takes too long for
+   * the `size` of its text.
+   */
+  check(schema: Subschema, value: unknown, size: number): void {
+    const errors = this.errorsOf(schema, value, size);
     if (errors.length > 0) throw toEncodingError(errors, value);
   }
 
   /** Returns whether the value matches; false also if that cannot be checked, for which `check` gives the reason. */
   accepts(schema: Subschema, value: unknown): boolean {
     try {
-      return this.errorsOf(schema, value).length === 0;
+      return this.errorsOf(schema, value, 0).length === 0;
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error;
       return false;
     }
   }
 
-  private errorsOf(schema: Subschema, value: unknown): OutputUnit[] {
+  private errorsOf(schema: Subschema, value: unknown, size: number): OutputUnit[] {
     const address = this.addressOf(() => schema);
     this.addPending();
+    const validate = (): OutputUnit[] => this.errorsAt(address, value);
+    return this.mayBeSlow ? withTimeLimit(size, validate, throwTooSlow) : validate();
+  }
+
+  private errorsAt(address: string, value: unknown): OutputUnit[] {
     try {
       const problem = this.problems.get(address);
       if (problem !== undefined) throw problem;
@@ -100,6 +112,7 @@ export class JsonValidator {
     // An empty `enum` lets the errors treat the schema `false` like any other list of values.
     if (typeof node === "boolean") return node ? {} : { enum: [] };
     if (node.dialectProblem !== undefined) throw new UnsupportedError(node.dialectProblem);
+    this.mayBeSlow ||= COSTLY_KEYWORDS.some((key) => node.has(key));
     const schema: Record<string, unknown> = Object.fromEntries(boundsOf(node, NUMBER_KEYWORDS));
     for (const key of DATA_KEYWORDS) if (node.has(key)) schema[key] = plainValue(node.keywords.get(key) as Json);
     for (const key of SCHEMA_KEYWORDS) if (node.has(key)) schema[key] = this.convert(node.schema(key));

@@ -8,13 +8,16 @@ import {
 } from "../../../admin/records/fetch-records.ts";
 import type { RecordSource } from "../../../admin/records/record-source.ts";
 import type { SchemaKey, SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
-import type { PartReader, PartReaders } from "../../../admin/search/part-readers.ts";
+import { CHEAP_RECORD_BYTES } from "../../../admin/search/limited-matcher.ts";
+import type { PartContent, PartReader, PartReaders } from "../../../admin/search/part-readers.ts";
 import { describeTopics } from "../../../admin/topics/topics.ts";
 import type { TopicPartition } from "../../../core/base/topic-partition.ts";
 import type { RecordInput } from "../../../core/protocol/records/builder.ts";
 import { Failure } from "../../../runtime/failure.ts";
+import { monotonicNs, setTimeout } from "../../../runtime/time/real-time.ts";
 import { indentJson } from "../../../schemas/json-text.ts";
 import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../../schemas/schema-id.ts";
+import { withTimeLimit } from "../../../schemas/time-limit.ts";
 import { CHOSEN_FORMAT, type Decoded, type Message, type Shown, type Slice } from "../../shapes.ts";
 
 /** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */
@@ -24,6 +27,8 @@ export const SHOWN_BYTES = 16 * 1024;
  * another format that begins with the byte 1 would cause one request per record.
  */
 const MAX_GUESSES = 16;
+/** Time after which other requests get a turn, in ns. With a schema, a few bytes can hold a million elements. */
+const TURN_NS = 25e6;
 const STRICT = { fatal: true, ignoreBOM: true };
 /** Decoder for complete fields. It is shared, because creating one takes longer than using it. */
 const DECODER = new TextDecoder("utf-8", STRICT);
@@ -84,8 +89,18 @@ export async function toMessages(
   place: TopicPartition,
   displayOptions: DisplayOptions,
 ): Promise<Message[]> {
-  await displayOptions.registry?.load(schemaKeys(records, place.topic, displayOptions.readers));
-  return records.map((each) => toMessage(each, place, displayOptions));
+  const { registry, readers } = displayOptions;
+  await registry?.load(schemaKeys(records, place.topic, readers));
+  const decodes = (registry ?? readers?.key ?? readers?.value) !== undefined;
+  const messages: Message[] = [];
+  let turnStartNs = monotonicNs();
+  for (const record of records) {
+    messages.push(toMessage(record, place, displayOptions));
+    if (!decodes || monotonicNs() - turnStartNs < TURN_NS) continue;
+    await new Promise((resolve) => setTimeout(resolve, 0));
+    turnStartNs = monotonicNs();
+  }
+  return messages;
 }
 
 function* schemaKeys(records: readonly RecordInput[], topic: string, readers?: PartReaders): Generator<SchemaKey> {
@@ -119,7 +134,7 @@ export async function decodeToText(
   registry: SchemaRegistry | null,
   reader?: PartReader,
 ): Promise<string> {
-  const content = record.value && reader?.read(record.value);
+  const content = record.value && reader && readInTime(reader, record.value);
   if (content?.problem !== undefined) throw new Failure(content.problem);
   if (content) return indentJson(content.json) ?? content.json;
   const named = schemaReference(record, "value");
@@ -127,9 +142,31 @@ export async function decodeToText(
   if (registry === null) throw new Failure(NO_REGISTRY);
   const subject = subjectName(topic, "value");
   if (named.id !== null) await registry.load([{ id: named.id, subject }]);
-  const { json, problem } = registry.decodeToJson(named, subject);
+  const { json, problem } = decodeInTime(registry, named, subject);
   if (problem !== null) throw new Failure(problem);
   return indentJson(json) ?? json;
+}
+
+function readInTime(reader: PartReader, bytes: Uint8Array): PartContent {
+  return inTime(bytes, () => reader.read(bytes), {});
+}
+
+function decodeInTime(
+  registry: SchemaRegistry,
+  named: DataWithSchemaId,
+  subject: string,
+): ReturnType<SchemaRegistry["decodeToJson"]> {
+  const { id, inHeader, body } = named;
+  return inTime(body, () => registry.decodeToJson(named, subject), { id, inHeader, type: "", name: "", json: "" });
+}
+
+/** Returns the result of `decode`, or `failed` with a problem if it takes too long. */
+function inTime<T, F>(bytes: Uint8Array, decode: () => T, failed: F): T | (F & { problem: string }) {
+  if (bytes.length <= CHEAP_RECORD_BYTES) return decode();
+  return withTimeLimit<T | (F & { problem: string })>(bytes.length, decode, (limitMs) => ({
+    ...failed,
+    problem: `Decoding it takes more than ${limitMs} ms. \`holdfast consume\` has no such limit.`,
+  }));
 }
 
 export interface DisplayOptions {
@@ -162,7 +199,7 @@ function toShownPart(record: FetchedRecord, part: SchemaPart, topic: string, opt
   const [bytes, reader] = [record[part], options.readers?.[part]];
   const shown = toShown(bytes, options, reader ? null : schemaReference(record, part), subjectName(topic, part));
   if (bytes === null || shown === null || reader === undefined) return shown;
-  const { json, problem = null, logicalValues } = reader.read(bytes);
+  const { json, problem = null, logicalValues } = readInTime(reader, bytes);
   const cut = json !== undefined && json.length > options.shownBytes;
   const content = {
     json: json?.slice(0, options.shownBytes) ?? null,
@@ -214,7 +251,7 @@ export const NO_REGISTRY = "No schema registry is configured: start the console 
 function decode(named: DataWithSchemaId, subject: string, { registry, shownBytes }: DisplayOptions): Decoded {
   const { id, inHeader } = named;
   if (registry === null) return { id, inHeader, type: "", name: "", json: null, cut: false, problem: NO_REGISTRY };
-  const { json, ...about } = registry.decodeToJson(named, subject);
+  const { json, ...about } = decodeInTime(registry, named, subject);
   if (about.problem !== null) return { ...about, json: null, cut: false };
   const cut = json.length > shownBytes;
   const logicalValues = cut ? undefined : registry.logicalValues(named, subject);

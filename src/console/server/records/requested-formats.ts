@@ -1,5 +1,6 @@
 import { isNumberFormat, NUMBER_FORMATS, type SchemaFormat } from "../../../admin/search/part-formats.ts";
 import { numberReader, type PartReader, type PartReaders } from "../../../admin/search/part-readers.ts";
+import { withTimeLimit } from "../../../schemas/time-limit.ts";
 import { dropOldest } from "../feed/committed-changes.ts";
 import { FieldFailure } from "../routes/request-fields.ts";
 
@@ -22,7 +23,11 @@ async function readerOf(part: string, format: unknown): Promise<PartReader | und
       "formats",
       `formats.${part} is ${text.slice(0, 80)}, but must be ${NUMBER_FORMATS.join(", ")} or {"files":[{"name","text"}]}.`,
     );
-  const reader = parsed.get(text) ?? (await import("../../../admin/search/schema-reader.ts")).schemaReader(format);
+  const { schemaReader } = await import("../../../admin/search/schema-reader.ts");
+  const refuse = (limitMs: number): never => {
+    throw new FieldFailure("formats", `Parsing the files of formats.${part} takes more than ${limitMs} ms.`);
+  };
+  const reader = parsed.get(text) ?? withTimeLimit(text.length, () => schemaReader(format), refuse);
   parsed.set(text, reader);
   dropOldest(parsed, MAX_PARSED_SCHEMAS);
   return reader;

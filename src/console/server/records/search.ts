@@ -2,8 +2,9 @@ import type { Admin } from "../../../admin/admin.ts";
 import type { ReadRecord } from "../../../admin/records/record-reader.ts";
 import { ReplicaReads } from "../../../admin/records/replica-reads.ts";
 import { RecordDecoder } from "../../../admin/registry/record-decoder.ts";
+import { LimitedMatcher } from "../../../admin/search/limited-matcher.ts";
 import { readParts } from "../../../admin/search/part-readers.ts";
-import { Matcher, parseFilter } from "../../../admin/search/record-filter.ts";
+import { parseFilter } from "../../../admin/search/record-filter.ts";
 import { searchStep } from "../../../admin/search/search-step.ts";
 import { MAX_STEP_PARTITIONS, type SearchCursor, type StepResult } from "../../../admin/search/stepped-search.ts";
 import { MAX_MATCHES, type SearchRequest } from "../../record-search.ts";
@@ -21,7 +22,7 @@ export async function searchMessages(
   const { ports, registry, readers = {} } = displayOptions;
   const parts = (["key", "value"] as const).filter((part) => readers[part] === undefined);
   const decoder = registry && new RecordDecoder(registry, { parts });
-  const { matches, undecided } = new Matcher(filter, (record: ReadRecord) =>
+  const { matches, undecided } = new LimitedMatcher(filter, (record: ReadRecord) =>
     readParts(readers, record, decoder?.decodeForFilter(record)),
   );
   const source = new ReplicaReads(admin, topic, { partitions: step.cursors.map(({ partition }) => partition) });
