@@ -7,3 +7,5 @@ export const COMPATIBILITY_LEVELS: readonly string[] = [
   "FULL",
   "FULL_TRANSITIVE",
 ];
+
+export const MISREADING_ADVICE = "Add a new field instead, or set the subject's compatibility to NONE to accept that.";

@@ -13,6 +13,16 @@ const MAX_WALK_DEPTH = 400;
 /** Thrown if a schema is invalid or exceeds a limit. The message is a clause without a full stop. */
 export class SchemaError extends DecodingError {}
 
+/** Returns what `find` finds, or nothing if it throws a `SchemaError`. */
+export function unlessInvalid<T>(find: () => T[]): T[] {
+  try {
+    return find();
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+    return [];
+  }
+}
+
 /** Throws a `SchemaError` if `depth` exceeds `MAX_NESTING`. */
 export function checkNesting(depth: number): void {
   if (depth > MAX_NESTING) throw new SchemaError(`it is nested more than ${MAX_NESTING} levels deep`);

@@ -1,7 +1,11 @@
-import { AvroMeanings } from "./avro/avro-meanings.ts";
+import { avroMeaningChanges } from "./avro/avro-meanings.ts";
 import { parseAvro } from "./avro/avro-parser.ts";
-import { SchemaError } from "./limits.ts";
+import { jsonMeaningChanges } from "./json/json-meanings.ts";
+import { parseJsonSchema } from "./json/json-shapes.ts";
+import { unlessInvalid } from "./limits.ts";
+import { type MeaningCheck, misreadings } from "./meanings.ts";
 import { ProtoLayouts } from "./protobuf/proto-layouts.ts";
+import { protoMeaningChanges } from "./protobuf/proto-meanings.ts";
 import { ProtoSchema } from "./protobuf/proto-schema.ts";
 import type { Reference } from "./typed-value.ts";
 
@@ -13,17 +17,28 @@ export interface ResolvedSchema {
 }
 
 /**
- * Returns the ways in which records may be misread although registries accept the schema after
- * `previous`. Returns none if a schema is invalid or too complex.
+ * Returns the ways in which records may be misread if a registry accepts the schema after `previous`.
+ * Returns none if a schema is invalid or too complex.
  */
 export function schemaWarnings(schema: ResolvedSchema, previous: ResolvedSchema | null): string[] {
-  try {
-    if (schema.type === "PROTOBUF") return confusableMessages(schema);
-    return schema.type === "AVRO" && previous?.type === "AVRO" ? changedMeanings(schema, previous) : [];
-  } catch (error) {
-    if (!(error instanceof SchemaError)) throw error;
-    return [];
-  }
+  const changes = previous === null ? [] : changedMeanings(schema, previous, "BACKWARD");
+  return [...changes, ...unlessInvalid(() => (schema.type === "PROTOBUF" ? confusableMessages(schema) : []))];
+}
+
+/** Like `misreadings`, for texts. Returns none if a schema is invalid or too complex. */
+export function changedMeanings(schema: ResolvedSchema, previous: ResolvedSchema, level: string): string[] {
+  const find = <Parsed>(
+    parse: (text: string, references: readonly Reference[]) => Parsed,
+    check: MeaningCheck<Parsed>,
+  ): string[] =>
+    unlessInvalid(() => {
+      const [older, newer] = [previous, schema].map(({ text, references }) => parse(text, references));
+      return misreadings(check, [older, newer], "the previous version", level);
+    });
+  if (schema.type !== previous.type) return [];
+  if (schema.type === "AVRO") return find(parseAvro, avroMeaningChanges);
+  if (schema.type === "JSON") return find(parseJsonSchema, jsonMeaningChanges);
+  return find((text, references) => new ProtoSchema(text, references), protoMeaningChanges);
 }
 
 function confusableMessages({ text, references }: ResolvedSchema): string[] {
@@ -37,16 +52,4 @@ function confusableMessages({ text, references }: ResolvedSchema): string[] {
       ];
   }
   return [];
-}
-
-function changedMeanings(schema: ResolvedSchema, previous: ResolvedSchema): string[] {
-  if (![schema, previous].every(mayHaveLogicalTypes)) return [];
-  const [reader, writer] = [schema, previous].map(({ text, references }) => parseAvro(text, references).root);
-  return new AvroMeanings()
-    .compare(reader, writer)
-    .map(({ path, reason }) => `${path.length === 0 ? "The value" : `The field ${path.join(".")}`} ${reason}.`);
-}
-
-function mayHaveLogicalTypes({ text, references }: ResolvedSchema): boolean {
-  return [text, ...references.map((each) => each.text)].some((each) => each.includes("logicalType"));
 }

@@ -92,15 +92,22 @@ test("Protobuf messages that can be confused are reported when registered, in JS
   assert.match(stderr, /^The value at doors-0@0 is ambiguous.* doors-0@2 comes from such a serializer.*\n$/);
 });
 
-test("another scale of a decimal is compatible, but gets a warning", async () => {
+test("another scale of a decimal is incompatible, unless the subject's level is NONE", async () => {
   const price = (scale: number) =>
     file("price.avsc", JSON.stringify({ type: "bytes", logicalType: "decimal", precision: 9, scale }));
-  assert.equal((await cli.run(["schema", "register", "prices-value", await price(2)])).stderr, "");
-  const checked = JSON.parse(await cli.out("schema", "check", "prices-value", await price(4), "--json"));
-  assert.deepEqual([checked.compatible, checked.warnings.length], [true, 1]);
-  const { code, stderr } = await cli.run(["schema", "register", "prices-value", await price(4)]);
+  const run = async (verb: string, scale: number) => cli.run(["schema", verb, "prices-value", await price(scale)]);
+  assert.equal((await run("register", 2)).stderr, "");
+  for (const verb of ["check", "register"]) {
+    const { code, stdout, stderr } = await run(verb, 4);
+    assert.equal(code, 1);
+    assert.match(stdout + stderr, /12\.50 becomes 0\.1250\..*compatibility to NONE/s);
+  }
+  await cli.out("schema", "compatibility", "prices-value", "--set", "NONE");
+  const { code, stderr } = await run("register", 4);
   assert.equal(code, 0);
-  assert.match(stderr, /^Warning: The value changes from decimal\(9, 2\) to decimal\(9, 4\)/);
+  assert.match(stderr, /^Warning: .* decimal\(9, 2\) is read as decimal\(9, 4\)/);
+  await cli.out("schema", "compatibility", "prices-value", "--set", "BACKWARD");
+  assert.equal((await run("register", 2)).code, 0, "an earlier version can still be registered again");
 });
 
 test("consume fails if the registry denies a schema, but not for data that only may have a GUID", async (t) => {

@@ -4,15 +4,18 @@ import { Failure } from "../../runtime/failure.ts";
 import { setTimeout, wallMs } from "../../runtime/time/real-time.ts";
 import type { Codec } from "../../schemas/codec.ts";
 import { compactJson } from "../../schemas/json-text.ts";
+import { MISREADING_ADVICE } from "../../schemas/levels.ts";
 import { MAX_REFERENCES } from "../../schemas/limits.ts";
 import { indexBytes, protobufBody } from "../../schemas/message-index.ts";
 import type { Outline } from "../../schemas/outline.ts";
 import { type DataWithSchemaId, prependSchemaId } from "../../schemas/schema-id.ts";
 import { type DecodedValue, DecodingError, type ShownValue } from "../../schemas/shown-value.ts";
-import { EncodingError, type Reference } from "../../schemas/typed-value.ts";
+import { withTimeLimit } from "../../schemas/time-limit.ts";
+import { EncodingError, type Reference, throwTooSlow } from "../../schemas/typed-value.ts";
+import type { ResolvedSchema } from "../../schemas/warnings.ts";
 import type { RegistryAccess } from "./registry-access.ts";
 import { isUnavailable, RegistryFailure, RegistryHttp, subjectSegment } from "./registry-http.ts";
-import type { SchemaChoice, SchemaVersion } from "./registry-reports.ts";
+import type { CompatibilityCheck, NewSchema, SchemaChoice, SchemaVersion } from "./registry-reports.ts";
 import { Subjects } from "./subjects.ts";
 
 /**
@@ -192,23 +195,50 @@ export class SchemaRegistry {
    */
   async warnings(subject: string, schema: SchemaText, previous: SchemaText | null): Promise<string[]> {
     const { schemaWarnings } = await import("../../schemas/warnings.ts");
-    const resolve = async ({ type, schema: text, references }: SchemaText) => ({
-      type,
-      text,
-      references: await this.loadReferences({ subject, references }),
-    });
-    try {
-      return schemaWarnings(await resolve(schema), previous && (await resolve(previous)));
-    } catch (error) {
-      if (!(error instanceof DecodingError)) throw error;
-      return [];
-    }
+    const [resolved, before] = [await this.resolve(subject, schema), await this.resolve(subject, previous)];
+    return resolved === null ? [] : schemaWarnings(resolved, before);
   }
 
-  /** Returns the risks of making a schema the subject's next version. */
-  async warningsAboutNext(subject: string, schema: SchemaText): Promise<string[]> {
-    const latest = schema.type === "AVRO" ? await this.readableLatest(subject) : null;
-    return this.warnings(subject, schema, latest);
+  /** Like `Subjects.check`, but also rejects a change of meaning that another registry would accept. */
+  async check(subject: string, schema: NewSchema): Promise<CompatibilityCheck & { readonly warnings: string[] }> {
+    const checked = await this.subjects.check(subject, schema);
+    if (!checked.isCompatible) return { ...checked, warnings: await this.warnings(subject, schema, null) };
+    const { objections, warnings } = await this.review(subject, schema);
+    return objections.length > 0 ? { isCompatible: false, messages: objections, warnings } : { ...checked, warnings };
+  }
+
+  /** Like `Subjects.register`, but also rejects a change of meaning that another registry would accept. */
+  async register(subject: string, schema: NewSchema): Promise<{ id: number; warnings: string[] }> {
+    const { objections, warnings } = await this.review(subject, schema);
+    if (objections.length > 0) throw new Failure(`The schema is not compatible with ${subject}.`, objections.join(" "));
+    return { id: await this.subjects.register(subject, schema), warnings };
+  }
+
+  /** Returns the changes of meaning that the subject's level forbids, and the risks that it allows. */
+  private async review(subject: string, schema: NewSchema): Promise<{ objections: string[]; warnings: string[] }> {
+    const { changedMeanings, schemaWarnings } = await import("../../schemas/warnings.ts");
+    const next = await this.resolve(subject, schema);
+    if (next === null) return { objections: [], warnings: [] };
+    const latest = await this.resolve(subject, await this.readableLatest(subject));
+    const isChange = latest !== null && changedMeanings(next, latest, "FULL").length > 0;
+    // Registering an earlier version again only returns its id.
+    if (!isChange || (await this.subjects.hasHad(subject, schema)))
+      return { objections: [], warnings: schemaWarnings(next, null) };
+    const changes = changedMeanings(next, latest, await this.subjects.level(subject));
+    if (changes.length === 0) return { objections: [], warnings: schemaWarnings(next, latest) };
+    return { objections: [...changes, MISREADING_ADVICE], warnings: schemaWarnings(next, null) };
+  }
+
+  /** Adds the texts of a schema's references. Returns null if they cannot be loaded. */
+  private async resolve(subject: string, given: SchemaText | null): Promise<ResolvedSchema | null> {
+    if (given === null) return null;
+    const { type, schema: text, references } = given;
+    try {
+      return { type, text, references: await this.loadReferences({ subject, references }) };
+    } catch (error) {
+      if (!(error instanceof DecodingError)) throw error;
+      return null;
+    }
   }
 
   /** Returns the latest schema of a subject; null if there is none, or it cannot be read. */
@@ -268,10 +298,11 @@ export class SchemaRegistry {
 
   /**
    * Encodes JSON with the chosen schema, like Confluent's serializers. Throws an `EncodingError` if
-   * the JSON does not match the schema or the schema cannot be used.
+   * the JSON does not match the schema, the schema cannot be used, or encoding takes too long.
    */
   async encode(choice: SchemaChoice, json: string): Promise<Uint8Array> {
-    return (await this.encoder(choice)).encode(json);
+    const { encode } = await this.encoder(choice);
+    return withTimeLimit(json.length, () => encode(json), throwTooSlow);
   }
 
   /** Like `encode`, but loads the schema once for many values. */
@@ -305,10 +336,12 @@ export class SchemaRegistry {
     try {
       const stored = await this.fetchSchema({ id: named.id, subject });
       const codec = await this.encodingCodec(stored);
-      if (stored.schemaType !== "PROTOBUF") return codec.encode(json);
+      const encode = (message?: string): Uint8Array =>
+        withTimeLimit(json.length, () => codec.encode(json, message), throwTooSlow);
+      if (stored.schemaType !== "PROTOBUF") return encode();
       // The record keeps its own index of the message, because serializers number messages differently.
       const before = protobufBody(named);
-      const after = codec.encode(json, codec.decode(before).name);
+      const after = encode(codec.decode(before).name);
       return concatBytes([
         before.subarray(0, named.inHeader ? 0 : indexBytes(before)),
         after.subarray(indexBytes(after)),

@@ -156,3 +156,21 @@ test("a long Retry-After is reported immediately, and no further requests are se
   await assert.rejects(subjects.versions("orders"), expected);
   assert.equal(requests, 1);
 });
+
+test("a change of meaning is refused although another registry would accept it", async (t) => {
+  const timed = (unit: string) =>
+    avro(withField(`{"name":"at","type":{"type":"long","logicalType":"timestamp-${unit}"}}`));
+  const mock = new MockRegistry();
+  const lenient = (request: MockRequest): Reply => {
+    if (request.line.startsWith("POST /compatibility")) return ok({ is_compatible: true });
+    if (request.line.includes("?deleted=true")) return { status: 404, answer: { error_code: 40403 } };
+    assert.ok(request.line.startsWith("GET"), "nothing is registered");
+    return mock.respond(request);
+  };
+  const { registry } = await open(t, mock, lenient);
+  mock.add("orders", timed("millis"));
+  const { isCompatible, messages } = await registry.check("orders", timed("micros"));
+  assert.equal(isCompatible, false);
+  assert.match(messages[0], /at at: timestamp-millis is read as timestamp-micros, so 2026.* becomes 1970/);
+  await assert.rejects(registry.register("orders", timed("micros")), /not compatible with orders/);
+});

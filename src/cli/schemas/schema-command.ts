@@ -86,9 +86,7 @@ async function get(choice: string, options: Options): Promise<void> {
 
 async function register(subject: string, file: string, options: FileOptions): Promise<void> {
   const schema = await readSchema(file, options);
-  const registry = await registryOf(options);
-  const warnings = await registry.warningsAboutNext(subject, schema);
-  const id = await registry.subjects.register(subject, schema);
+  const { id, warnings } = await (await registryOf(options)).register(subject, schema);
   if (options.json) return printJson({ subject, id, warnings });
   print(`Registered schema ${id} in ${subject}.`);
   for (const warning of warnings) note(`Warning: ${warning}`);
@@ -97,11 +95,9 @@ async function register(subject: string, file: string, options: FileOptions): Pr
 async function check(subject: string, file: string, options: FileOptions): Promise<void> {
   const schema = await readSchema(file, options);
   const registry = await registryOf(options);
-  const { subjects } = registry;
-  const { isCompatible, messages } = await subjects.check(subject, schema);
-  const warnings = await registry.warningsAboutNext(subject, schema);
+  const { isCompatible, messages, warnings } = await registry.check(subject, schema);
   if (options.json) printJson({ subject, compatible: isCompatible, messages, warnings });
-  else if (isCompatible && !(await subjects.hasVersions(subject)))
+  else if (isCompatible && !(await registry.subjects.hasVersions(subject)))
     print(`${subject} has no versions, so any schema is compatible with it.`);
   else print([`The schema is ${isCompatible ? "" : "not "}compatible with ${subject}.`, ...messages].join("\n  "));
   if (!options.json) for (const warning of warnings) note(`Warning: ${warning}`);

@@ -1,5 +1,7 @@
 import type { Task } from "../../core/base/tasks.ts";
+import { MISREADING_ADVICE } from "../../schemas/levels.ts";
 import { SchemaError } from "../../schemas/limits.ts";
+import { misreadings } from "../../schemas/meanings.ts";
 import { formatOf } from "../formats.ts";
 import { parseSchema, type SubjectSchema } from "../references.ts";
 import { giveWay } from "../scheduling.ts";
@@ -67,6 +69,10 @@ export function* incompatibilities(
         if (messages.push(`${text}${place}: ${reason}.`) === MAX_MESSAGES) return messages;
       }
     }
+    if (messages.length > 0) break;
+    yield* giveWay();
+    const changes = misreadings(format.meaningChanges, [old, parsed], `version ${version}`, level);
+    if (changes.length > 0) return [...changes, MISREADING_ADVICE];
   }
   return messages;
 }

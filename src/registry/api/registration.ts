@@ -91,9 +91,11 @@ function* addWarnings({ state, warnings }: Call, added: Version, previous: Versi
     text: each.schema,
     references: referencedTexts(state, each),
   });
+  // Any other level has rejected the changes that would be reported.
+  const isUnchecked = previous !== undefined && state.effectiveConfig(added.subject).compatibilityLevel === "NONE";
   yield* giveWay();
   try {
-    for (const reason of schemaWarnings(resolve(added), previous === undefined ? null : resolve(previous)))
+    for (const reason of schemaWarnings(resolve(added), isUnchecked ? resolve(previous) : null))
       warnings.push({ subject: added.subject, version: added.version, reason });
   } catch (error) {
     // A version from another registry may lack a reference or exceed a limit, and must still be replaceable.

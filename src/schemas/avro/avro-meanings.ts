@@ -1,17 +1,33 @@
 import { type Conflict, conflict } from "../comparison.ts";
+import type { Json } from "../json-tree.ts";
+import { changeOfMeaning, connectMeaning, connectNarrowing, type Meaning } from "../meanings.ts";
 import { AvroComparison } from "./avro-compatibility.ts";
-import { logicalTypeOf } from "./avro-logical-types.ts";
-import type { AvroType } from "./avro-types.ts";
+import type { AvroFile } from "./avro-parser.ts";
+import { type AvroType, type AvroUnion, typeName } from "./avro-types.ts";
 import { decimalOf } from "./avro-values.ts";
 
-/** Finds the values whose logical type changes. Avro's libraries and Confluent's registry ignore such changes. */
-export class AvroMeanings extends AvroComparison {
+/** Finds the values whose logical type, or whose type in Kafka Connect, changes. */
+export function avroMeaningChanges(reader: AvroFile, writer: AvroFile, isReaderNewer: boolean): Iterable<Conflict> {
+  return new AvroMeanings(isReaderNewer).compare(reader.root, writer.root);
+}
+
+class AvroMeanings extends AvroComparison {
+  private readonly isReaderNewer: boolean;
+
+  constructor(isReaderNewer: boolean) {
+    super();
+    this.isReaderNewer = isReaderNewer;
+  }
+
   protected override *conflicts(reader: AvroType, writer: AvroType): Iterable<Conflict> {
     if (writer.kind === "union") {
       for (const branch of writer.branches) yield* this.compare(reader, branch);
     } else if (reader.kind === "union") {
       const candidates = reader.branches.filter((each) => this.matches(each, writer));
-      const branch = candidates.find(({ kind }) => kind === writer.kind) ?? candidates[0];
+      const branch =
+        candidates.find((each) => typeName(each) === typeName(writer)) ??
+        candidates.find(({ kind }) => kind === writer.kind) ??
+        candidates[0];
       if (branch !== undefined) yield* this.compare(branch, writer);
     } else if ("element" in reader && "element" in writer) {
       yield* this.compare(reader.element, writer.element);
@@ -21,20 +37,21 @@ export class AvroMeanings extends AvroComparison {
         if (written !== undefined) yield* this.compareAt(field.name, field.type, written.type);
       }
     } else if (this.matches(reader, writer)) {
-      const [now, before] = [reader, writer].map(meaningOf);
-      if (now === undefined || before === undefined || now === before) return;
-      const scale = decimalOf(reader)?.scale;
-      const effect =
-        scale !== undefined && scale === decimalOf(writer)?.scale
-          ? "a reader with one version may reject records of the other"
-          : "a reader with one version gets wrong values from records of the other";
-      yield conflict(`changes from ${before} to ${now}, so ${effect}`);
+      const change =
+        changeOfMeaning(meaningOf(reader), meaningOf(writer), this.isReaderNewer) ??
+        connectNarrowing(connectType(reader), connectType(writer));
+      if (change !== null) yield conflict(change);
     }
   }
 }
 
-function meaningOf(type: AvroType): string | undefined {
-  const decimal = decimalOf(type);
-  if (decimal !== null) return `decimal(${decimal.precision}, ${decimal.scale})`;
-  return type.kind === "union" || !logicalTypeOf(type) ? undefined : String(type.properties.get("logicalType"));
+/** An unknown logical type counts too, because applications add their own. */
+function meaningOf(type: Exclude<AvroType, AvroUnion>): Meaning | undefined {
+  const name = type.properties.get("logicalType");
+  if (typeof name === "string") return { name, ...decimalOf(type) };
+  return connectMeaning(type.properties.get("connect.name"), type.properties);
+}
+
+function connectType({ kind, properties }: Exclude<AvroType, AvroUnion>): Json | undefined {
+  return properties.get("connect.type") ?? (kind === "int" ? "int32" : undefined);
 }

@@ -150,3 +150,21 @@ export class SchemaNode {
     return [...targets, ...this.schemas("allOf")];
   }
 }
+
+/** Returns the schemas that apply to the same value as `schemas`, and with `isOptimistic` also those that may. */
+export function applying(schemas: readonly Subschema[], isOptimistic: boolean): SchemaNode[] {
+  const found = new Set(schemas);
+  for (const node of found) {
+    if (typeof node === "boolean") continue;
+    try {
+      for (const each of node.conjuncts()) found.add(each);
+      if (!isOptimistic) continue;
+      for (const each of [...node.schemas("anyOf"), ...node.schemas("oneOf")]) found.add(each);
+      found.add(node.schema("then")).add(node.schema("else"));
+    } catch (error) {
+      // The validator reports the error once a value reaches this schema.
+      if (!(error instanceof SchemaError)) throw error;
+    }
+  }
+  return [...found].filter((each) => typeof each !== "boolean");
+}

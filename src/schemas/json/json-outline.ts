@@ -1,7 +1,8 @@
 import { type Json, JsonNumber } from "../json-tree.ts";
 import { SchemaError } from "../limits.ts";
 import type { Outline, ValueForm, ValueKind } from "../outline.ts";
-import type { SchemaNode, Subschema } from "./json-nodes.ts";
+import { withTimeLimit } from "../time-limit.ts";
+import { applying, type SchemaNode, type Subschema } from "./json-nodes.ts";
 import type { JsonValidator } from "./json-validator.ts";
 import { unicodePattern } from "./unicode-pattern.ts";
 
@@ -55,30 +56,16 @@ export function jsonOutline(root: Subschema, validator: JsonValidator): Outline 
   };
 }
 
-/** Returns the schemas that apply to the same value as `schemas`, and with `isOptimistic` also those that may. */
-function applying(schemas: readonly Subschema[], isOptimistic: boolean): SchemaNode[] {
-  const found = new Set(schemas);
-  for (const node of found) {
-    if (typeof node === "boolean") continue;
-    try {
-      for (const each of node.conjuncts()) found.add(each);
-      if (!isOptimistic) continue;
-      for (const each of [...node.schemas("anyOf"), ...node.schemas("oneOf")]) found.add(each);
-      found.add(node.schema("then")).add(node.schema("else"));
-    } catch (error) {
-      // The validator reports the error once a value reaches this schema.
-      if (!(error instanceof SchemaError)) throw error;
-    }
-  }
-  return [...found].filter((each) => typeof each !== "boolean");
-}
-
 function matches(pattern: string, name: string): boolean {
-  try {
-    return new RegExp(unicodePattern(pattern), "u").test(name);
-  } catch (error) {
-    throw new SchemaError((error as SyntaxError).message);
-  }
+  const test = (): boolean => {
+    try {
+      return new RegExp(unicodePattern(pattern), "u").test(name);
+    } catch (error) {
+      throw new SchemaError((error as SyntaxError).message);
+    }
+  };
+  // If the pattern is too slow for this name, the validator reports that for the first value.
+  return withTimeLimit(name.length, test, () => true);
 }
 
 function kindsOf(nodes: readonly SchemaNode[]): Set<ValueKind> {

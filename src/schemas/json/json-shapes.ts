@@ -73,6 +73,7 @@ export type Shape =
 
 export interface JsonSchemaFile {
   readonly json: Json;
+  readonly node: Subschema;
   readonly root: Shape;
 }
 
@@ -112,7 +113,7 @@ const IMPLYING = Object.entries({
  */
 export function parseJsonSchema(text: string, references: readonly Reference[], isStrict = false): JsonSchemaFile {
   const { json, root } = parseNodes(text, references);
-  return { json, root: new ShapeReader(isStrict).readAll(root) };
+  return { json, node: root, root: new ShapeReader(isStrict).readAll(root) };
 }
 
 class ShapeReader {
@@ -311,8 +312,12 @@ export function itemKeywords(node: SchemaNode): [tuple: string, rest: string] {
 }
 
 function enumOf(values: readonly Json[]): Shape {
-  const printNumber = ({ isInteger, text, value }: JsonNumber): string => (isInteger ? text : String(value));
-  return { kind: "enum", values: new Set(values.map((each) => printJson(withSortedKeys(each), printNumber))) };
+  return { kind: "enum", values: new Set(values.map(canonicalText)) };
+}
+
+/** Returns the same text for equal values, however they are written. */
+export function canonicalText(json: Json): string {
+  return printJson(withSortedKeys(json), ({ isInteger, text, value }) => (isInteger ? text : String(value)));
 }
 
 export function boundsOf({ keywords: json }: SchemaNode, keys: readonly string[]): Bounds {

@@ -16,14 +16,18 @@ const SAME_ENCODING: Readonly<Record<string, string>> = {
   bytes: "string",
 };
 
-interface EncodedField extends Field, FieldFeatures {
+export interface EncodedField extends Field, FieldFeatures {
   /** A scalar type, or a message's name without its package, after a dot. */
   readonly encoding: string;
   readonly messageType: MessageType | undefined;
   readonly enumType: EnumType | undefined;
 }
 
-type Fields = ReadonlyMap<number, EncodedField>;
+export interface MessageFields extends MessageType {
+  readonly fields: ReadonlyMap<number, EncodedField>;
+}
+
+type Fields = MessageFields["fields"];
 
 /** Yields the reasons why `reader` cannot read the messages of `writer`. Fields are matched by number. */
 export function* protoConflicts(reader: ProtoTypes, writer: ProtoTypes): Iterable<Conflict> {
@@ -33,21 +37,34 @@ export function* protoConflicts(reader: ProtoTypes, writer: ProtoTypes): Iterabl
     );
     return;
   }
-  const budget = new Budget();
+  for (const [read, written] of messagePairs(reader, writer, new Budget())) {
+    if (read === undefined) yield conflict("the reader lacks this message", written.name);
+    else
+      for (const { reason, path } of fieldConflicts(read.fields, written.fields))
+        yield conflict(reason, written.name, ...path);
+  }
+}
+
+/** Yields each message that `writer` declares or uses, with the one that reads it, if there is one. */
+export function* messagePairs(
+  reader: ProtoTypes,
+  writer: ProtoTypes,
+  budget: Budget,
+): Iterable<[read: MessageFields | undefined, written: MessageFields]> {
   const declared = containersOf(writer.file).filter(([, each]) => "fields" in each && !isMapEntry(each));
   // The map grows by the imported messages that both schemas use.
   const pairs = new Map(declared.map(([name]) => [`${name} ${name}`, [reader.find(name), writer.find(name)]]));
   for (const [read, written] of pairs.values()) {
     if (read === written || written === undefined || !("message" in written)) continue;
-    if (read === undefined || !("message" in read)) {
-      yield conflict("the reader lacks this message", written.name);
-      continue;
+    const fields = fieldsOf(writer, written);
+    const partner = read !== undefined && "message" in read ? { ...read, fields: fieldsOf(reader, read) } : undefined;
+    budget.spend(1 + (partner?.fields.size ?? 0) + fields.size);
+    yield [partner, { ...written, fields }];
+    for (const [number, field] of fields) {
+      const other = partner?.fields.get(number);
+      if (other?.messageType && field.messageType && changeOf(other, field) === null)
+        pairs.set(`${other.messageType.name} ${field.messageType.name}`, [other.messageType, field.messageType]);
     }
-    const [readFields, writtenFields] = [fieldsOf(reader, read), fieldsOf(writer, written)];
-    budget.spend(1 + readFields.size + writtenFields.size);
-    const onUse = (...types: MessageType[]): void => void pairs.set(types.map(({ name }) => name).join(" "), types);
-    for (const { reason, path } of fieldConflicts(readFields, writtenFields, onUse))
-      yield conflict(reason, written.name, ...path);
   }
 }
 
@@ -72,12 +89,7 @@ function localName({ name, file }: MessageType): string {
   return file.package !== "" && !/^(google|confluent)\./.test(name) ? name.slice(file.package.length) : `.${name}`;
 }
 
-/** Calls `onUse` for each pair of messages that must be compared too. */
-function* fieldConflicts(
-  reader: Fields,
-  writer: Fields,
-  onUse: (read: MessageType, written: MessageType) => void,
-): Iterable<Conflict> {
+function* fieldConflicts(reader: Fields, writer: Fields): Iterable<Conflict> {
   for (const [number, written] of writer) {
     const read = reader.get(number);
     if (written.isRequired && (read === undefined || read.oneof !== undefined))
@@ -85,7 +97,6 @@ function* fieldConflicts(
     if (read === undefined) continue;
     const reason = changeOf(read, written);
     if (reason !== null) yield conflict(reason, read.name);
-    else if (read.messageType && written.messageType) onUse(read.messageType, written.messageType);
   }
   for (const [number, read] of reader)
     if (read.isRequired && !writer.get(number)?.isRequired)

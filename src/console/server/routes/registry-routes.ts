@@ -27,9 +27,7 @@ export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster):
   });
   app.post(`${path}/check`, async (context) => {
     const schema = parseNewSchema(await context.req.json<Partial<NewSchema>>());
-    const name = context.req.param("name");
-    const checked = await subjects().check(name, schema);
-    return context.json({ ...checked, warnings: await requireRegistry().warningsAboutNext(name, schema) });
+    return context.json(await requireRegistry().check(context.req.param("name"), schema));
   });
   app.post(`${path}/versions`, async (context) => {
     const name = context.req.param("name");
@@ -42,7 +40,7 @@ export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster):
         throw error;
       });
     if (!isCompatible) throw new Failure(`The schema is not compatible with ${name}.`, messages.join(" "));
-    const id = await subjects().register(name, schema);
+    const { id } = await requireRegistry().register(name, schema);
     audit(feed, `registered schema ${id} for ${name}`);
     return context.json({ id });
   });
