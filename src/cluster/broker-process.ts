@@ -3,6 +3,7 @@ import { closeSync, fstatSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { modesAt } from "../runtime/disk/file-modes.ts";
 import { Failure } from "../runtime/failure.ts";
 import { END_REPORT_VARIABLE, type EndReport } from "../runtime/process/end-report.ts";
 import { clearTimeout, setTimeout } from "../runtime/time/real-time.ts";
@@ -163,7 +164,7 @@ export class BrokerProcess implements RunningBroker {
 
   private openLog(): number {
     try {
-      return openSync(this.plan.logFile, "a");
+      return openSync(this.plan.logFile, "a", modesAt(this.plan.logFile).file);
     } catch (error) {
       throw asFailure(error);
     }

@@ -7,6 +7,7 @@ import { decodeTextFile } from "../core/config/file-text.ts";
 import type { DiskLock } from "../core/ports/index.ts";
 import { lockDirectory } from "../runtime/disk/directory-lock.ts";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.ts";
+import { modesAt } from "../runtime/disk/file-modes.ts";
 import { isHeld } from "../runtime/disk/held-files.ts";
 import { makeDirectories } from "../runtime/disk/make-directories.ts";
 import { Failure, messageOf } from "../runtime/failure.ts";
@@ -261,7 +262,8 @@ export async function saveClusterState(directory: string, saved: SavedClusterSta
 }
 
 async function writeOwner(directory: string): Promise<void> {
-  await writeFile(join(directory, OWNER_FILE), JSON.stringify(identifyProcess(process.pid)));
+  const path = join(directory, OWNER_FILE);
+  await writeFile(path, JSON.stringify(identifyProcess(process.pid)), { mode: modesAt(path).file });
 }
 
 /** Releases a persistent cluster's directory for the next start. */

@@ -1,4 +1,4 @@
-import { mkdir, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { constants } from "node:os";
 import { dirname } from "node:path";
 import type { Option } from "commander";
@@ -6,6 +6,8 @@ import type { ChaosOptions } from "../../chaos/options.ts";
 import type { ChaosReport, ScenarioName } from "../../chaos/report.ts";
 import { chaos } from "../../chaos/run.ts";
 import { HoldfastError } from "../../embedded/error.ts";
+import { modesAt } from "../../runtime/disk/file-modes.ts";
+import { makeDirectories } from "../../runtime/disk/make-directories.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
 import { withCommandPrefix } from "../invocation.ts";
 import { StopSignals } from "../launch/stop-signals.ts";
@@ -119,8 +121,8 @@ function repeatCommand(name: ScenarioName, given: ChaosFlags): string {
 
 async function writeReport(path: string, text: string): Promise<void> {
   try {
-    await mkdir(dirname(path), { recursive: true });
-    await writeFile(path, text);
+    makeDirectories(dirname(path));
+    await writeFile(path, text, { mode: modesAt(path).file });
   } catch (error) {
     throw new Failure(`--junit ${path}: the file cannot be written: ${messageOf(error)}.`, "", ExitCode.usage);
   }

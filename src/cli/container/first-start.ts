@@ -1,6 +1,8 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { OWN_FILES } from "../../core/storage/files/own-files.ts";
+import { modesIn } from "../../runtime/disk/file-modes.ts";
+import { makeDirectories } from "../../runtime/disk/make-directories.ts";
 
 const MARKER: string = OWN_FILES.unseeded.name;
 
@@ -21,8 +23,8 @@ export class FirstStart {
   begin(): void {
     if (!this.isPending) return;
     try {
-      mkdirSync(this.directory, { recursive: true });
-      writeFileSync(join(this.directory, MARKER), "");
+      makeDirectories(this.directory);
+      writeFileSync(join(this.directory, MARKER), "", { mode: modesIn(this.directory).file });
     } catch {
       // The node reports a directory that cannot be written, with advice.
     }

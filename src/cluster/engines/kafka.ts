@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
-import { copyFile, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { copyFile, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { spawn } from "cross-spawn";
 import { BOOTSTRAP_FILE, FIRST_SNAPSHOT } from "../../core/server/bootstrap-file.ts";
 import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.ts";
 import { renameWhenReleased } from "../../runtime/disk/held-files.ts";
+import { makeDirectories } from "../../runtime/disk/make-directories.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
 import type { BrokerCommand, Engine, LogExcerpt } from "../engine.ts";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.ts";
@@ -57,6 +58,8 @@ export class KafkaEngine implements Engine {
       .map(([, url]) => url);
     if (brokers.length === 0) return;
     const [first, ...others] = brokers;
+    // Apache Kafka creates its files with the umask, so only their directory keeps other users out.
+    makeDirectories(first.dataDir);
     const args = ["kafka.tools.StorageTool", "format", "-t", plan.clusterId, "-c", first.configFile];
     const { code, output } = await runProgram("java", [...this.javaArguments(), ...args], this.cancel);
     if (code !== 0) {
@@ -67,7 +70,7 @@ export class KafkaEngine implements Engine {
     // Since 4.4, the tool writes the first records to the quorum's first snapshot instead.
     const bootstrap = existsSync(join(first.dataDir, BOOTSTRAP_FILE)) ? BOOTSTRAP_FILE : FIRST_SNAPSHOT;
     for (const broker of others) {
-      await mkdir(dirname(join(broker.dataDir, bootstrap)), { recursive: true });
+      makeDirectories(dirname(join(broker.dataDir, bootstrap)));
       await copyFile(join(first.dataDir, bootstrap), join(broker.dataDir, bootstrap));
       await writeFile(join(broker.dataDir, "meta.properties"), metaProperties(plan.clusterId, broker.id, newUuid()));
     }

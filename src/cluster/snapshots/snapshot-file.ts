@@ -10,6 +10,7 @@ import { isDeletedDirectoryName, METADATA_TOPIC, partitionDirectoryName } from "
 import { FileBytes, MemoryTree } from "../../core/storage/files/memory-tree.ts";
 import { NodeCompression } from "../../runtime/codecs/compression.ts";
 import { loadDigest } from "../../runtime/codecs/digest.ts";
+import { PRIVATE_MODES } from "../../runtime/disk/file-modes.ts";
 import { renameWhenReleased } from "../../runtime/disk/held-files.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
 import { RELEASE } from "../../runtime/release.ts";
@@ -66,13 +67,11 @@ export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string)
       yield Buffer.from(line);
       for (const content of contents) yield* content.pieces();
     };
-    // A cluster that has users does not show its records to everyone.
-    const mode = snapshot.image.scram.size > 0 ? 0o600 : 0o666;
     await rm(partial, { force: true });
     await pipeline(
       Readable.from(all()),
       createGzip({ level: GZIP_LEVEL }),
-      createWriteStream(partial, { mode, flags: "wx" }),
+      createWriteStream(partial, { mode: PRIVATE_MODES.file, flags: "wx" }),
     );
     await renameWhenReleased(partial, path);
   } catch (error) {

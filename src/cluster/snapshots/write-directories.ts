@@ -1,9 +1,11 @@
-import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MetadataFloors } from "../../core/metadata/restored-metadata.ts";
 import { adoptCopy } from "../../core/storage/directories/previous-run.ts";
 import { NodeCompression } from "../../runtime/codecs/compression.ts";
 import { loadDigest } from "../../runtime/codecs/digest.ts";
+import { modesAt } from "../../runtime/disk/file-modes.ts";
+import { makeDirectories } from "../../runtime/disk/make-directories.ts";
 import { MemoryDisk } from "../../runtime/disk/memory-disk.ts";
 import { bootId } from "../../runtime/time/boot-id.ts";
 import type { SkippingClock } from "../../runtime/time/skipping-clock.ts";
@@ -24,8 +26,8 @@ export function writeDirectories(
     adoptCopy(disk, root);
     for (const [path, file] of tree.filesBelow(root)) {
       const target = join(brokers[index].dataDir, path.slice(root.length));
-      mkdirSync(dirname(target), { recursive: true });
-      const descriptor = openSync(target, "w");
+      makeDirectories(dirname(target));
+      const descriptor = openSync(target, "w", modesAt(target).file);
       try {
         // Unlike `writeSync`, this continues after a short write, so a full disk is an error.
         for (const piece of file.pieces()) writeFileSync(descriptor, piece);

@@ -3,6 +3,7 @@ import type { DiskCompletion, DiskError } from "../../core/ports/index.ts";
 import { processDescriptors } from "./descriptors.ts";
 import { parentOf, syncDirectory } from "./directory-sync.ts";
 import { diskError } from "./disk-error.ts";
+import { modesAt } from "./file-modes.ts";
 import { retryWhileHeldAsync } from "./held-files.ts";
 
 /**
@@ -39,7 +40,7 @@ export class AtomicWrite implements DiskCompletion {
   }
 
   private open(): void {
-    fs.open(`${this.path}.tmp`, "w", (error, fd) => {
+    fs.open(`${this.path}.tmp`, "w", modesAt(this.path).file, (error, fd) => {
       const descriptors = processDescriptors();
       if (error !== null) {
         if (descriptors.retryOnShortage(error, () => this.open())) return;

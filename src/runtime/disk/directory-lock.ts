@@ -4,6 +4,7 @@ import { isOutOfSpace } from "../../core/base/system-error.ts";
 import { DiskError, type DiskLock } from "../../core/ports/index.ts";
 import { diskError, withDiskErrors } from "./disk-error.ts";
 import { tryLockFile } from "./file-lock.ts";
+import { modesAt } from "./file-modes.ts";
 
 export interface DirectoryLock extends DiskLock {
   /** Why the lock does not keep out the processes of other containers; absent if it does. */
@@ -28,7 +29,7 @@ function lockOnLinux(directory: string, path: string): DirectoryLock {
     fd = null;
   };
   try {
-    fd = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT);
+    fd = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT, modesAt(path).file);
     const { isFree, weakness } = tryLock(fd, path);
     if (!isFree) throw lockedError(directory, path);
     writeOwner(fd);
@@ -109,7 +110,7 @@ function openExclusively(directory: string, path: string): DiskLock {
   const { O_RDWR, O_CREAT, O_NONBLOCK = 0 } = fs.constants;
   let fd: number;
   try {
-    fd = fs.openSync(path, O_RDWR | O_CREAT | O_NONBLOCK | O_EXLOCK, 0o644);
+    fd = fs.openSync(path, O_RDWR | O_CREAT | O_NONBLOCK | O_EXLOCK, modesAt(path).file);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw code === "EAGAIN" || code === "EWOULDBLOCK" || code === "EBUSY"

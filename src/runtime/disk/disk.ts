@@ -17,6 +17,7 @@ import { lockDirectory } from "./directory-lock.ts";
 import { parentOf, SYNCS_DIRECTORIES, syncDirectory, syncDirectorySync } from "./directory-sync.ts";
 import { diskError, withDiskErrors } from "./disk-error.ts";
 import { NodeFile } from "./disk-file.ts";
+import { modesAt } from "./file-modes.ts";
 import { renameWithOpenFiles, retryWhileHeld } from "./held-files.ts";
 import { InlineWrites } from "./inline-writes.ts";
 import { makeDirectories } from "./make-directories.ts";
@@ -116,7 +117,7 @@ export class NodeDisk implements Disk {
     const temporary = `${path}.tmp`;
     const needsSync = this.needsSync();
     withDiskErrors(path, () => {
-      const fd = this.descriptors.open(() => fs.openSync(temporary, "w"), this.closeIdleFile);
+      const fd = this.descriptors.open(() => fs.openSync(temporary, "w", modesAt(path).file), this.closeIdleFile);
       try {
         for (let at = 0; at < bytes.length;) at += fs.writeSync(fd, bytes, at, bytes.length - at, at);
         if (needsSync) fs.fdatasyncSync(fd);
@@ -131,10 +132,11 @@ export class NodeDisk implements Disk {
   open(path: string, create: boolean): DiskFile {
     const { O_CREAT, O_RDONLY, O_RDWR } = fs.constants;
     const flags = create ? O_RDWR | O_CREAT : mayBeReadOnly(path) && !isWritable(path) ? O_RDONLY : O_RDWR;
+    const mode = create ? modesAt(path).file : undefined;
     return new NodeFile(
       path,
       withDiskErrors(path, () =>
-        this.descriptors.open(() => retryWhileHeld(() => fs.openSync(path, flags, 0o644)), this.closeIdleFile),
+        this.descriptors.open(() => retryWhileHeld(() => fs.openSync(path, flags, mode)), this.closeIdleFile),
       ),
       this.inlineWrites,
       this.descriptors,

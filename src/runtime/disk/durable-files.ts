@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { SYNCS_DIRECTORIES } from "./directory-sync.ts";
+import { modesAt } from "./file-modes.ts";
 import { renameWhenReleased } from "./held-files.ts";
 import { makeDirectories } from "./make-directories.ts";
 
@@ -9,9 +10,15 @@ import { makeDirectories } from "./make-directories.ts";
  * Replaces a small file, so that a power loss leaves either the old or the new contents. The new
  * contents are durable when the promise resolves.
  */
-export async function replaceFileDurably(path: string, text: string | Uint8Array, mode = 0o666): Promise<void> {
+export async function replaceFileDurably(
+  path: string,
+  text: string | Uint8Array,
+  mode: number = modesAt(path).file,
+): Promise<void> {
   const temporary = `${path}.tmp`;
   try {
+    // A file that is already there would keep its mode.
+    await rm(temporary, { force: true });
     const file = await open(temporary, "w", mode);
     try {
       await file.writeFile(text);
@@ -28,7 +35,7 @@ export async function replaceFileDurably(path: string, text: string | Uint8Array
 }
 
 /** Creates a directory and its missing parents. The new names are durable when the promise resolves. */
-export async function makeDirectoriesDurably(path: string, mode = 0o777): Promise<void> {
+export async function makeDirectoriesDurably(path: string, mode?: number): Promise<void> {
   const parents: string[] = [];
   for (let at = path; at !== dirname(at) && !existsSync(at); at = dirname(at)) parents.push(dirname(at));
   makeDirectories(path, mode);

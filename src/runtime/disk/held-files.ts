@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { block } from "../time/block.ts";
 import { setTimeout } from "../time/real-time.ts";
+import { modesAt } from "./file-modes.ts";
 
 /**
  * Error codes that Windows returns on an attempt to create, rename or delete a file that a program
@@ -58,7 +59,7 @@ export function renameWhenReleased(from: string, to: string): Promise<void> {
 }
 
 /** Replaces a small file, so that readers see either the old or the new contents. */
-export async function replaceFile(path: string, text: string, mode = 0o666): Promise<void> {
+export async function replaceFile(path: string, text: string, mode: number = modesAt(path).file): Promise<void> {
   const temporary = `${path}.tmp`;
   try {
     // A file that is already there would keep its owner and its mode.
@@ -88,7 +89,7 @@ export function renameWithOpenFiles(from: string, to: string): void {
  * process dies halfway, the remaining files still have their topic id on restart.
  */
 function moveEntries(from: string, to: string): void {
-  fs.mkdirSync(to);
+  fs.mkdirSync(to, modesAt(to).folder);
   for (const name of fs.readdirSync(from).sort()) renameWithOpenFiles(`${from}/${name}`, `${to}/${name}`);
   retryWhileHeld(() => fs.rmdirSync(from));
 }

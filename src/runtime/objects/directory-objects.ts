@@ -3,8 +3,9 @@ import { constants } from "node:fs";
 import { access, copyFile, link, mkdir, readdir, readFile, rm, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFileDurably, syncEntries } from "../disk/durable-files.ts";
+import { type Modes, modesIn, PRIVATE_MODES } from "../disk/file-modes.ts";
 import { md5Of } from "./checksums.ts";
-import { modesIn, PRIVATE_MODES, verifyFile } from "./directory-files.ts";
+import { verifyFile } from "./directory-files.ts";
 import type { ObjectStore } from "./object-store.ts";
 
 export interface DirectoryOptions {
@@ -52,7 +53,7 @@ export class DirectoryObjects implements ObjectStore {
     const path = await this.prepare(name);
     const temporary = `${path}.${randomUUID()}`;
     try {
-      await replaceFileDurably(temporary, bytes, (await this.modes()).file);
+      await replaceFileDurably(temporary, bytes, this.modes().file);
       if (this.verifiesWrites) await verifyFile(temporary, md5Of(bytes));
       // A link appears with its whole contents, but not every file system has links.
       const created = await unless(["EEXIST"], link(temporary, path)).catch(() =>
@@ -74,13 +75,13 @@ export class DirectoryObjects implements ObjectStore {
     }
   }
 
-  private async modes(): Promise<typeof PRIVATE_MODES> {
+  private modes(): Modes {
     return this.mayBeShared ? modesIn(this.location) : PRIVATE_MODES;
   }
 
   /** Creates an object's folders, and returns its path. */
   private async prepare(name: string): Promise<string> {
-    const { folder: mode } = await this.modes();
+    const { folder: mode } = this.modes();
     let folder = this.location;
     for (const part of name.split("/").slice(0, -1)) {
       if ((await unless(["EEXIST"], mkdir(join(folder, part), mode))) !== null) await syncEntries(folder);

@@ -58,7 +58,8 @@ test("only a group that may write to the store gets access to its contents", {
 }, async (context) => {
   for (const [mode, forbidden] of [
     [0o755, 0o077],
-    [0o777, 0o007],
+    [0o777, 0o077],
+    [0o770, 0o007],
   ]) {
     const { store, upload, paths } = await begin(context, mode);
     await call((done) => upload.finish(INDEXES, done));

@@ -15,8 +15,9 @@ import {
 } from "../../core/ports/remote-store.ts";
 import { offsetName } from "../../core/storage/files/file-names.ts";
 import { SYNCS_DIRECTORIES } from "../disk/directory-sync.ts";
+import { modesIn } from "../disk/file-modes.ts";
 import { md5Of } from "../objects/checksums.ts";
-import { modesIn, verifyFile } from "../objects/directory-files.ts";
+import { verifyFile } from "../objects/directory-files.ts";
 import { DirectoryObjects, unless } from "../objects/directory-objects.ts";
 import { complete, remoteObjects } from "./completion.ts";
 import { MountGuard } from "./mount-guard.ts";
@@ -95,7 +96,7 @@ export class DirectoryStore implements RemoteStore {
     let file: FileHandle | null = null;
     const records = async (): Promise<FileHandle> => {
       if (file !== null) return file;
-      const modes = await modesIn(this.location);
+      const modes = modesIn(this.location);
       for (const path of folders) await unless(["EEXIST"], mkdir(path, modes.folder));
       file = await open(this.pathOf(segment, RECORDS_SUFFIX), "w", modes.file);
       return file;
@@ -107,7 +108,7 @@ export class DirectoryStore implements RemoteStore {
     const finish = async (indexes: RemoteIndexes): Promise<void> => {
       await (await records()).datasync();
       await verifyFile(this.pathOf(segment, RECORDS_SUFFIX), written.digest());
-      const modes = await modesIn(this.location);
+      const modes = modesIn(this.location);
       for (const index of REMOTE_INDEXES) {
         const bytes = indexes[index];
         if (bytes === null) continue;
