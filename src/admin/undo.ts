@@ -22,6 +22,8 @@ export interface RestoreOptions {
   /** Whether a topic with that name is deleted first. It is then kept like any other. */
   readonly replace?: boolean;
   readonly acceptLoss?: boolean;
+  /** Whether clients that could not read the records may read the new topic. */
+  readonly allowNewReaders?: boolean;
   readonly onProgress?: (progress: UndoProgress) => void;
 }
 
@@ -61,7 +63,8 @@ export async function restoreKept(admin: Admin, entry: UndoEntry, options: Resto
   const { runtime } = admin;
   const { name = defaultRestoreName(entry), replace: replaces, acceptLoss: acceptsLoss, onProgress } = options;
   const attempt = `${runtime.wallMs()}-${runtime.below(2 ** 30)}`;
-  const order = { action: "restore", attempt, id: entry.id, topicId: entry.topicId, name, replaces, acceptsLoss };
+  const choices = { name, replaces, acceptsLoss, allowsNewReaders: options.allowNewReaders };
+  const order = { action: "restore", attempt, id: entry.id, topicId: entry.topicId, ...choices };
   const what = `Cannot restore ${entry.topic}`;
   const session: Session = { link: null };
   for (; ; await runtime.pause(POLL_MS)) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { onGroup, onTopic } from "../../src/admin/access/rights.ts";
+import { onCluster, onGroup, onTopic } from "../../src/admin/access/rights.ts";
 import { commitOffsets } from "../../src/admin/groups/groups.ts";
 import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
 import { until } from "../support/cluster.ts";
@@ -56,6 +56,11 @@ test("an undo needs exactly its documented rights, and is audited", async (conte
     await run("undo restore orders --as copy", ...source, onTopic("create", "copy"), onGroup("describe", "billing")),
     /^Restored copy.*positions of 1 group: billing$/ms,
   );
+  const opened = [...source, onTopic("create", "open"), onTopic("read", "open")];
+  assert.match(await run("undo restore orders --as open", ...opened), /the ACLs let a user read open, but did not/);
+  const anyway = "undo restore orders --as open --allow-new-readers";
+  assert.match(await run(anyway, ...opened), /needs the right Alter on the cluster/);
+  assert.match(await run(anyway, ...opened, onCluster("alter")), /^Restored open/);
   const replace = "undo restore orders --as taken --replace";
   assert.match(await run(replace, ...source, onTopic("create", "taken")), /Delete on the topic taken/);
   assert.match(await run(replace, ...source, onTopic("create", "taken"), onTopic("delete", "taken")), /protected/);

@@ -5,6 +5,7 @@ import { batchBytes } from "../../src/core/protocol/records/batch.ts";
 import { RecordCursor } from "../../src/core/protocol/records/cursor.ts";
 import { AcknowledgeType } from "../../src/core/shares/acknowledgements.ts";
 import { SIM_CODECS } from "../../src/sim/ports.ts";
+import { ACLS_FOR_OTHERS, changeReaders } from "../support/read-acls.ts";
 import { StoryCluster } from "./story/cluster.ts";
 import { ALL_BROKERS } from "./story/topics.ts";
 
@@ -204,3 +205,16 @@ for (const [when, [shareVersion, properties, configs]] of Object.entries(REFUSAL
     assert.deepEqual(queue.letters(), []);
   });
 }
+
+test("dead letters omit the values while their topic has a reader who may not read the source", async () => {
+  const queue = new Queue(2, ACLS_FOR_OTHERS);
+  queue.cluster.createTopic("dlq.t", [4], ENABLED);
+  queue.cluster.write(["a", "b"]);
+  assert.equal(queue.fetch(), 2);
+  for (const [offset, change] of ["+allow support dlq.*", "+allow support t"].entries()) {
+    await queue.cluster.admin((admin) => changeReaders(admin, change));
+    queue.acknowledge(offset, reject);
+    assert.equal(queue.lag(), 1 - offset);
+  }
+  assert.deepEqual(queue.letters(), [`null 0#1 ${REJECTED}`, `b 1#1 ${REJECTED}`]);
+});

@@ -72,6 +72,11 @@ export function fingerprint(
   ].join();
 }
 
+/** Returns whether a dead letter lacks its record's offset, so that the ledger keeps a `fingerprint` of it. */
+export function isUnplaced(context: DeadLetterContext | null): boolean {
+  return context === null || context.origin.partition === null || context.origin.offset === null;
+}
+
 export function batchId(entry: Claim | Outcome): string {
   return `${nameOf(entry)} ${entry.producerId}`;
 }
@@ -125,6 +130,11 @@ export class Ledger {
     const all = new Set(namesWith([...usual, ...(await admin.metadata(null)).topics], (code) => !NOT_FOUND.has(code)));
     const found = [...(all.delete(former) ? [former] : []), ...[...all].filter((name) => name.endsWith(ending)).sort()];
     this.logs = found.map((topic) => ({ topic, holders: new Map(), next: 0 }));
+  }
+
+  /** The topic that gets new entries; undefined if this user may use none. */
+  get topic(): string | undefined {
+    return this.logs.at(-1)?.topic ?? this.names.find((name) => !this.hidden.includes(name));
   }
 
   /** Why dead letters may have been sent although this user sees no ledger; null if that is ruled out. */

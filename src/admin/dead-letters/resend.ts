@@ -12,10 +12,11 @@ import { errorGroup } from "./context.ts";
 import type { Correction } from "./correction.ts";
 import { deliver, findDelivery } from "./delivery.ts";
 import { findEarlierResend } from "./earlier-resends.ts";
-import { batchId, type Claim, fingerprint, Ledger, letterId, type Outcome } from "./ledger.ts";
+import { batchId, type Claim, fingerprint, isUnplaced, Ledger, letterId, type Outcome } from "./ledger.ts";
 import { boundsAround, detached, LetterReader, remaining, type Selection, selectionBounds } from "./letters.ts";
 import { checkKeys } from "./newer-values.ts";
 import type { DeadLetter } from "./originals.ts";
+import { ReaderCheck } from "./reader-check.ts";
 import { addReport, emptyReport, placeText, type ResendReport } from "./reports.ts";
 import { type Restored, Restorer } from "./restorer.ts";
 
@@ -30,6 +31,8 @@ export interface ResendOptions {
   readonly force?: boolean | undefined;
   /** Whether to send records to a compacted topic although their keys have changed. */
   readonly overwrite?: boolean | undefined;
+  /** Whether to send records although users who may not read them can read `to` or the ledger. */
+  readonly allowNewReaders?: boolean | undefined;
   /** Beginning of the ledger's name, if this run creates it. */
   readonly ledgerPrefix?: string | undefined;
   /** Offsets to read. Default: the dead letters that exist at the start, so that new failures cannot cause a loop. */
@@ -72,6 +75,7 @@ class Resend {
   private readonly ledger: Ledger;
   private readonly reader: LetterReader;
   private readonly restorer: Restorer;
+  private readonly readerCheck: ReaderCheck;
   /** Why other runs' claims cannot be completed, by `batchId`. */
   private readonly stuck = new Map<string, string>();
   /** Places of the dead letters that this run has sent under other runs' claims, and has already counted. */
@@ -85,6 +89,7 @@ class Resend {
     this.ledger = new Ledger(admin, ports, selection.topic, options.ledgerPrefix);
     this.reader = new LetterReader(admin, ports, selection);
     this.restorer = new Restorer(admin, this.reader.originals, this.warn);
+    this.readerCheck = new ReaderCheck(admin, this.ledger);
   }
 
   async run(): Promise<SearchBounds> {
@@ -150,12 +155,12 @@ class Resend {
 
   /** Sends the first due dead letters within `bounds`, and returns the rest. */
   private async sendRound(bounds: SearchBounds): Promise<SearchBounds> {
-    const { to, correction, dryRun, force } = this.options;
+    const { dryRun, force } = this.options;
     const restored: Restored[] = [];
     let [letters, bytes] = [0, 0];
     const onLetter = async (letter: DeadLetter): Promise<boolean> => {
       if (!this.isDue(letter)) return true;
-      const result = await this.restorer.restore(detached(letter), to, correction);
+      const result = await this.restore(detached(letter));
       if (typeof result === "string") this.countProblem(letter, result);
       else {
         restored.push(result);
@@ -172,6 +177,15 @@ class Resend {
     if (dryRun) this.countSent(current);
     else await this.send(current);
     return rest;
+  }
+
+  /** Returns the record to send, or the reason why it cannot be sent. */
+  private async restore(letter: DeadLetter): Promise<Restored | string> {
+    const { to, correction, allowNewReaders } = this.options;
+    const result = await this.restorer.restore(letter, to, correction);
+    return typeof result === "string" || allowNewReaders
+      ? result
+      : ((await this.readerCheck.problemOf(result)) ?? result);
   }
 
   private async outdatedAmong(records: readonly Restored[]): Promise<Map<Restored, string>> {
@@ -232,10 +246,9 @@ class Resend {
   }
 
   private async unplacedAmong(batch: readonly Restored[]): Promise<Claim["unplaced"]> {
-    const fingerprints = batch.flatMap(({ letter, record }) => {
-      const { topic = "", partition = null, offset = null } = letter.context?.origin ?? {};
-      return partition === null || offset === null ? fingerprint(topic, record, this.ports) : [];
-    });
+    const fingerprints = batch.flatMap(({ letter: { context }, record }) =>
+      isUnplaced(context) ? fingerprint(context?.origin.topic ?? "", record, this.ports) : [],
+    );
     if (fingerprints.length === 0) return undefined;
     return { fingerprints, ends: Object.fromEntries((await searchBounds(this.admin, this.selection.topic, {})).ends) };
   }
@@ -289,7 +302,7 @@ class Resend {
     for (const letter of letters) {
       if (claim.isCorrected !== (correction !== undefined) || (to ?? letter.context?.origin.topic) !== claim.topic)
         return `Repeat that run, ${claim.isCorrected ? "with its" : "without a"} corrected value.`;
-      const result = await this.restorer.restore(letter, to, correction);
+      const result = await this.restore(letter);
       if (typeof result === "string") return result;
       batch.push(result);
     }

@@ -43,6 +43,7 @@ export interface ResendCommandOptions extends SelectionOptions {
   readonly failedAgain?: boolean;
   readonly force?: boolean;
   readonly overwrite?: boolean;
+  readonly allowNewReaders?: boolean;
   readonly ledgerPrefix?: string;
   readonly raw?: boolean;
   readonly value?: string;

@@ -29,6 +29,7 @@ export function define(): Command {
     .option("--failed-again", "include records that were resent before and failed again")
     .option("--force", "send the dead letters in --record even if they were sent before")
     .option("--overwrite", "send to a compacted topic even if the key has changed since")
+    .option("--allow-new-readers", "send even if users who may not read the records can read --to or the ledger")
     .option("--ledger-prefix <prefix>", "begin the name of a new ledger with this", ledgerPrefix)
     .addOption(
       new Option("--value <text>", "corrected value for one --record; JSON if it has a schema").conflicts("valueFile"),

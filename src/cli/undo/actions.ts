@@ -22,6 +22,7 @@ export interface RestoreCommandOptions extends CommonOptions {
   readonly as?: string;
   readonly replace?: boolean;
   readonly acceptLoss?: boolean;
+  readonly allowNewReaders?: boolean;
 }
 
 export interface PurgeOptions extends CommonOptions {
@@ -63,8 +64,7 @@ export async function list(options: CommonOptions): Promise<void> {
 export async function restore(target: string, options: RestoreCommandOptions): Promise<void> {
   const { entry, result } = await withAdmin(options, async (admin) => {
     const entry = choose(await listUndoable(admin), target, options.as ?? target);
-    const { as: name, replace, acceptLoss } = options;
-    return { entry, result: await restoreKept(admin, entry, { name, replace, acceptLoss, onProgress: progress() }) };
+    return { entry, result: await restoreKept(admin, entry, { ...options, name: options.as, onProgress: progress() }) };
   });
   if (options.json) return printJson({ id: entry.id, ...result });
   const { topic, offsets, partitions, groups, undecidedTransactions, missing } = result;

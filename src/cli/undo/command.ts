@@ -23,6 +23,10 @@ export function define(): Command {
     )
     .option("--replace", "first delete the topic that has this name now; it is kept too")
     .option("--accept-loss", "restore even if the available copies may lack acknowledged records")
+    .option(
+      "--allow-new-readers",
+      "restore even if the ACLs let users read the new topic who could not read the records",
+    )
     .addHelpText("after", "\nExamples:\n  holdfast undo restore orders\n  holdfast undo restore orders --as orders-old")
     .action(async (topic: string, options: RestoreCommandOptions) => (await actions()).restore(topic, options));
   addCommonOptions(undo.command("purge"))

@@ -1,3 +1,4 @@
+import { EVERYONE, type Readers } from "../base/new-readers.ts";
 import type { AccessControlEntryRecord } from "./records.ts";
 
 // The ids below come from Apache Kafka's protocol. "Any" and "match" occur only in filters.
@@ -95,6 +96,15 @@ function matchesPattern({ patternType, resourceName: name }: AclFilter, acl: Acl
 function matchesResource({ patternType, resourceName }: Acl, name: string): boolean {
   if (patternType === AclPattern.prefixed) return name.startsWith(resourceName);
   return resourceName === name || resourceName === ACL_WILDCARD;
+}
+
+/** Returns who may read a topic, besides the super users. `isOpen` is `allow.everyone.if.no.acl.found`. */
+export function readersOf(topic: string, acls: Iterable<Acl>, isOpen: boolean): Readers {
+  const own = [...acls].filter((acl) => acl.resourceType === AclResource.topic && matchesResource(acl, topic));
+  if (own.length === 0 && isOpen) return EVERYONE;
+  const reads = own.filter(({ operation }) => operation === AclOperation.read || operation === AclOperation.all);
+  const withPermission = (type: number): Acl[] => reads.filter(({ permissionType }) => permissionType === type);
+  return { allowed: withPermission(AclPermission.allow), denied: withPermission(AclPermission.deny) };
 }
 
 /** Returns a string that is the same for ACLs that differ only in their ids. */

@@ -30,7 +30,7 @@ export function savedAckAfter(image: MetadataImage): "write" | "fsync" | null {
  * configuration.
  */
 export class ImageConfigs {
-  private readonly config: NodeConfig;
+  readonly config: NodeConfig;
 
   constructor(config: NodeConfig) {
     this.config = config;

@@ -5,6 +5,7 @@ import type { Uuid } from "../base/uuid.ts";
 import type { MetadataRecord } from "../protocol/metadata-records.ts";
 import type { MetadataDelta } from "./delta.ts";
 import { configKey, type MetadataImage } from "./image.ts";
+import type { AccessControlEntryRecord, ConfigRecord } from "./records.ts";
 
 export const UNDO_WINDOW = "holdfast.undo.window.ms";
 export const NOTE_RESOURCE = 0;
@@ -65,6 +66,12 @@ interface Notes {
   /** Clients cannot use a topic while it has this note, which never expires. */
   readonly restoring: RestorePlan;
   readonly restored: RestorePlan;
+  /** The ACLs of topics that one request has changed. The subject names the first of them. */
+  readonly acls: {
+    readonly timeMs: number;
+    readonly added: readonly Uuid[];
+    readonly removed: readonly AccessControlEntryRecord[];
+  };
 }
 
 export type NoteKind = keyof Notes;
@@ -109,6 +116,11 @@ export function noteNames(configs: Pick<ConfigsByResource, "keys">): NoteName[] 
     names.push({ kind: key.slice(KEY_PREFIX.length, colon) as NoteKind, subject: key.slice(colon + 1) });
   }
   return names;
+}
+
+/** Returns whether a config's resource is a note of this kind. */
+export function isNoteOf(kind: NoteKind, { resourceType, resourceName }: ConfigRecord): boolean {
+  return resourceType === NOTE_RESOURCE && resourceName.startsWith(`${NAME_PREFIX}${kind}:`);
 }
 
 /** Returns the notes of one kind by subject. It visits every resource that has configs. */

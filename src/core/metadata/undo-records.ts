@@ -4,6 +4,7 @@
 import type { Uuid } from "../base/uuid.ts";
 import { REMOTE_METADATA_TOPIC } from "../config/tiered-storage.ts";
 import type { MetadataRecord } from "../protocol/metadata-records.ts";
+import { aclChangeNote } from "./access/acl-history.ts";
 import type { HandlerScope } from "./controller/handler.ts";
 import type { ControllerState, TopicState } from "./controller/state.ts";
 import { isInternalTopic } from "./coordinator-types.ts";
@@ -36,7 +37,7 @@ export function notesFor(scope: HandlerScope, records: readonly MetadataRecord[]
   const windowMs = undoWindowMs(scope);
   const deed = (): Deed => ({ timeMs: options.undo?.timeMs() ?? scope.ports.clock.wallMs(), by });
   const changed = new Set<string>();
-  return records.flatMap(({ kind, value }) => {
+  const notes = records.flatMap(({ kind, value }) => {
     if (kind === "RemoveTopicRecord") {
       // An unfinished restore has nothing that its source lacks.
       const unfinished = noteRecords(state.configs, "restoring", value.topicId, null);
@@ -49,6 +50,7 @@ export function notesFor(scope: HandlerScope, records: readonly MetadataRecord[]
     changed.add(key);
     return limitsNote(state, value, deed(), windowMs);
   });
+  return windowMs <= 0 ? notes : [...notes, ...aclChangeNote(state, records, () => deed().timeMs)];
 }
 
 /** The coordinators would not load their topics from a restore. */

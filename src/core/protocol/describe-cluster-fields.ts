@@ -26,6 +26,11 @@ export const OWN_REQUEST_FIELDS = {
   metricsOf: string("2+", { nullable: "2+", default: null, tag: 10_002 }),
   includeRetention: bool("2+", { tag: 10_003 }),
   includeAccess: bool("2+", { tag: 10_040 }),
+  /** Two topics, of which the second would get records of the first. */
+  newReaderOf: struct("2+", { nullable: "2+", default: null, tag: 10_047 }).of({
+    source: string("2+"),
+    copy: string("2+"),
+  }),
   /** Whether the node times a write, a sync and a read in each of its directories. */
   probeDisks: bool("2+", { tag: 10_010 }),
   listIdleGroups: struct("2+", { nullable: "2+", default: null, tag: 10_070 }).of(IDLE_FILTER),
@@ -44,6 +49,10 @@ export const OWN_REQUEST_FIELDS = {
 
 export const OWN_RESPONSE_FIELDS = {
   ...UNDO_RESPONSE_FIELDS,
+  /** A client that may read the copy, but not its source. The name is null if there is none. */
+  newReader: struct("2+", { nullable: "2+", default: null, tag: 10_047 }).of({
+    name: string("2+", { nullable: "2+", default: null }),
+  }),
   /** The ids that an idle filter has selected, and the number of partitions of their topic. */
   idle: struct("2+", { nullable: "2+", default: null, tag: 10_070 }).of({
     partitionCount: int32("2+"),

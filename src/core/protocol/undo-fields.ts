@@ -20,6 +20,7 @@ export const UNDO_REQUEST_FIELDS = {
     name: string("2+"),
     acceptsLoss: bool("2+"),
     replaces: bool("2+"),
+    allowsNewReaders: bool("2+", { tag: 0 }),
   }),
   /** Asks a broker what it keeps. */
   listKept: optional(10_021).of({

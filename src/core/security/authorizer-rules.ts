@@ -219,6 +219,8 @@ export const API_RULES = {
     undoable: perResource("Describe Topic", "to see it in `holdfast undo`"),
     restoreFrom: inHandler("Read Topic", "the source of an undo"),
     restoreAs: inHandler(["Create Cluster", "Create Topic"], "the target of an undo"),
+    newReaders: inHandler("Alter Cluster", "an undo that allows new readers"),
+    compared: inHandler("Describe Topic", "to compare the readers of two topics"),
     restoredGroups: perResource("Describe Group", "to see it in the result of an undo"),
     purge: inHandler(["Delete Cluster", "Delete Topic"], "to restore, replace or purge it in an undo"),
     kept: inHandler("ClusterAction Cluster", "nodes that carry out an undo"),

@@ -1,4 +1,5 @@
 import { isInRange, parseAddressRange } from "../base/network-address.ts";
+import { EVERY_USER } from "../base/new-readers.ts";
 import { heapPart } from "../config/memory/budget.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { parseSuperUsers } from "../config/security/super-users.ts";
@@ -10,7 +11,6 @@ import type { MetadataPublisher } from "../metadata/loader.ts";
 import { type AclEntry, AclIndex, EVERY_OPERATION } from "./authorizer-index.ts";
 import { type KafkaPrincipal, principalTexts } from "./principal.ts";
 
-const EVERY_USER = "User:*";
 /**
  * Resource name that is unlikely to have an ACL of its own. The client's rights on this name apply
  * to every resource without its own ACLs.

@@ -27,6 +27,8 @@ export interface RestoreOrder {
   /** Whether a topic with that name is deleted first. */
   readonly replaces: boolean;
   readonly by: string;
+  /** Returns why the entry must not get the new name in view of the ACLs; null if it may. */
+  refusalOf(entry: Entry): string | null;
 }
 
 /**
@@ -124,6 +126,8 @@ export class RestoreJob {
     if (this.partitions > 0) throw new UndoError(`${name} was deleted meanwhile`, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     if (existing !== null && (!order.replaces || existing === order.topicId))
       throw new UndoError(`a topic named ${name} exists`, ErrorCode.TOPIC_ALREADY_EXISTS);
+    const refusal = order.refusalOf(entry);
+    if (refusal !== null) throw new UndoError(refusal, ErrorCode.POLICY_VIOLATION);
     const missing = missingOf(entry);
     if (missing.length > 0 && !order.acceptsLoss)
       throw new UndoError(missingText(missing), ErrorCode.NOT_ENOUGH_REPLICAS);

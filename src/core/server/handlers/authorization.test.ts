@@ -57,11 +57,19 @@ const [topicConfigs, groupConfigs, clusterConfigs] = [
   resource(ConfigResource.broker, "1"),
 ];
 const loggerOf1 = resource(ConfigResource.brokerLogger, "1");
-const replaceOrders: Case = {
+const replaceOrders = (allowsNewReaders = false): Case => ({
   body: (bench) => ({
-    undo: { action: "restore", attempt: "a", id: "x", topicId: ordersId(bench), name: "orders", replaces: true },
+    undo: {
+      action: "restore",
+      attempt: "a",
+      id: "x",
+      topicId: ordersId(bench),
+      name: "orders",
+      replaces: true,
+      allowsNewReaders,
+    },
   }),
-};
+});
 const produceBody = (isTransactional: boolean) => (bench: FrontBench) => {
   const producer = isTransactional ? { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional } : {};
   const partitionData = [{ index: 0, records: batchOf(["x"], producer) }];
@@ -194,9 +202,11 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
     access: { body: { includeAccess: true } },
     idle: { body: { listIdleGroups: {} } },
     prune: { body: { pruneTransactions: {} } },
-    restoreFrom: replaceOrders,
-    restoreAs: replaceOrders,
-    purge: replaceOrders,
+    restoreFrom: replaceOrders(),
+    restoreAs: replaceOrders(),
+    newReaders: replaceOrders(true),
+    compared: { body: { newReaderOf: { source: "orders", copy: "orders" } }, lacksOtherRights: true },
+    purge: replaceOrders(),
     kept: { body: { listKept: {} } },
     operations: {
       body: { includeClusterAuthorizedOperations: true },

@@ -28,6 +28,14 @@ const CASES: Readonly<Record<string, Case>> = {
   includeClients: { order: true, rights: [["describe"]], answer: /"connections"/ },
   includeRetention: { order: true, rights: [["describe"]], answer: /"isHeld"/ },
   includeAccess: { order: true, rights: [["describe"]], answer: /"superUsers"/ },
+  newReaderOf: {
+    order: { source: "orders", copy: "copy" },
+    rights: [
+      ["describe", "orders"],
+      ["describe", "copy"],
+    ],
+    answer: /"newReader":\{/,
+  },
   backup: { rights: NODE, answer: /"isCommitting"/ },
   listIdleGroups: { rights: [["describe"]], answer: /"partitionCount"/ },
   listIdleTransactions: { rights: [["describe"]], answer: /"partitionCount"/ },

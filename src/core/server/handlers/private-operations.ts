@@ -23,6 +23,7 @@ import { respondToBackup } from "./backup-state.ts";
 import { respondWithClients } from "./connected-clients.ts";
 import { respondWithHttpPort } from "./http-port.ts";
 import { listIdleGroups, listIdleTransactions, pruneTransactions } from "./idle-state.ts";
+import { respondWithNewReader } from "./new-readers.ts";
 import { respondWithRetention } from "./retention-preview.ts";
 import {
   copyKept,
@@ -75,6 +76,14 @@ export const PRIVATE_OPERATIONS: {
       needs: RULES.access,
       handle: ({ request, scope }) => request.respond({ access: configuredAccess(scope.config) }),
     },
+    {
+      field: "newReaderOf",
+      needs: ({ order }) => [
+        [RULES.compared, order.source],
+        [RULES.compared, order.copy],
+      ],
+      handle: respondWithNewReader,
+    },
     { field: "backup", needs: RULES.backup, handle: respondToBackup },
     { field: "listIdleGroups", needs: RULES.idle, handle: listIdleGroups },
     { field: "listIdleTransactions", needs: RULES.idle, handle: listIdleTransactions },
@@ -99,11 +108,12 @@ export const PRIVATE_OPERATIONS: {
         [RULES.purge, sourceOf(call)],
         [RULES.restoreAs, call.order.name],
         ...(call.order.replaces ? [[RULES.purge, call.order.name] as const] : []),
+        ...(call.order.allowsNewReaders ? [[RULES.newReaders, CLUSTER_NAME] as const] : []),
       ],
       audit: (call) => {
-        const { id, name, replaces } = call.order;
+        const { id, name, replaces, allowsNewReaders } = call.order;
         const detail = `restore ${id} of ${sourceOf(call)}${replaces ? ", replacing a topic with this name" : ""}`;
-        return { type: "topic", resource: name, detail };
+        return { type: "topic", resource: name, detail: allowsNewReaders ? `${detail}, allowing new readers` : detail };
       },
       handle: restore,
     },
@@ -172,11 +182,9 @@ export function servePrivately<S extends ServerScope>(
 
 function demand({ request, scope }: PrivateCall<ServerScope, PrivateField>, rule: Rule, topic: string): void {
   if (authorize(request, scope, rule, topic)) return;
-  const [operation] = rule.rights[rule.rights.length - 1].name.split(" ");
-  throw new UndoError(
-    `this needs the right ${operation} on the topic ${topic.slice(0, MAX_NAME_CHARS)}`,
-    rule.errorCode,
-  );
+  const [operation, type] = rule.rights[rule.rights.length - 1].name.split(" ");
+  const resource = type === "Cluster" ? "cluster" : `topic ${topic.slice(0, MAX_NAME_CHARS)}`;
+  throw new UndoError(`this needs the right ${operation} on the ${resource}`, rule.errorCode);
 }
 
 /** Returns a handler that audits the result of a task, and responds with it. */

@@ -6,12 +6,13 @@ import { ErrorCode } from "../../protocol/errors.ts";
 import { elementSchema } from "../../protocol/schema.ts";
 import { API_RULES } from "../../security/authorizer-rules.ts";
 import { isSetAside } from "../../storage/retained/retained-copy.ts";
-import { missingOf, shapeOf } from "../../undo/catalogue.ts";
+import { type Entry, missingOf, shapeOf } from "../../undo/catalogue.ts";
 import { UndoError } from "../../undo/errors.ts";
 import { survey } from "../../undo/survey.ts";
 import { callerText, isAuthorized } from "../front/access.ts";
 import type { Audit, BrokerCall, PrivateResponse } from "../front/private-call.ts";
 import { Slices } from "../front/sliced-response.ts";
+import { restoreRefusal } from "./new-readers.ts";
 
 const ENTRY = elementSchema(Apis.DescribeCluster.response, "undo", "entries");
 const COPY = elementSchema(Apis.DescribeCluster.response, "kept", "copies");
@@ -55,7 +56,8 @@ export function* list({ request, scope }: BrokerCall<"undo">): Task<PrivateRespo
 }
 
 /** Starts a restore, or responds with its progress. Throws UndoError. */
-export function restore({ request, order, scope }: BrokerCall<"undo">, audit: Audit): void {
+export function restore(call: BrokerCall<"undo">, audit: Audit): void {
+  const { request, order, scope } = call;
   if (internalTopicSpec(order.name, scope.config) !== null)
     throw new UndoError(`${order.name} is the name of an internal topic`, ErrorCode.INVALID_TOPIC_EXCEPTION);
   const listener = {
@@ -63,7 +65,8 @@ export function restore({ request, order, scope }: BrokerCall<"undo">, audit: Au
     onStarted: () => audit(ErrorCode.NONE, "begin to "),
     onEnded: (error: UndoError | null) => audit(error?.code ?? ErrorCode.NONE),
   };
-  const job = scope.undo.restore(order.attempt, { ...order, by: callerText(request) }, listener);
+  const refusalOf = (entry: Entry): string | null => restoreRefusal(call, entry);
+  const job = scope.undo.restore(order.attempt, { ...order, by: callerText(request), refusalOf }, listener);
   const { step, done, total, partitions, undecidedTransactions, missing } = job;
   const groups = [...job.groups].filter((group) => isAuthorized(request, scope, RULES.restoredGroups, group)).sort();
   request.respond({ undo: { step, done, total, partitions, groups, undecidedTransactions, missing } });

@@ -130,7 +130,7 @@ export class DeadLetters {
     for (let attempt = 1; partition.isLeader; attempt++) {
       // An operator can end the wait by changing the group's topic.
       const topic = group.config.deadLetterTopic;
-      const problem = topic === null ? null : yield* this.topics.produce(topic, partition.index, letters);
+      const problem = topic === null ? null : yield* this.topics.produce(topic, partition, letters);
       if (problem === null) return true;
       const fields = { group: group.groupId, topic, records: letters.length, reason: problem.reason };
       if (!problem.isRetriable) {
