@@ -5,6 +5,7 @@ import {
   compareWithSource,
   type ProtectionChanges,
 } from "../core/security/recorded-protection.ts";
+import { protectionOf } from "../core/security/source-protection.ts";
 import type { InitialVoters } from "../core/server/format.ts";
 import { abbreviate } from "../core/server/health/findings.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
@@ -47,17 +48,23 @@ export class NewCluster {
     this.brokers = all.filter((id) => used.size === 0 || used.has(id) || !image.cluster.brokers.get(id)?.fenced);
     const voters = node.initialVoters?.voters ?? node.config?.quorumVoters ?? [];
     this.controllers = voters.map(({ id }) => id).sort((a, b) => a - b);
-    this.protection = this.compareProtection();
+    this.protection = node.config ? compareWithSource(node.config, protectionOf(image)) : { losses: [], doubts: [] };
   }
 
-  /** The losses of protection that the node's config does not allow. */
+  /** The losses of protection that the node's config allows. */
+  get acceptedLosses(): readonly string[] {
+    return this.node.config?.boolean(ALLOW_WEAKER_ACCESS) ? this.protection.losses : [];
+  }
+
   get unacceptedLosses(): readonly string[] {
-    return this.node.config?.boolean(ALLOW_WEAKER_ACCESS) ? [] : this.protection.losses;
+    return this.acceptedLosses.length > 0 ? [] : this.protection.losses;
   }
 
-  compareProtection(): ProtectionChanges {
-    const { config } = this.node;
-    return config === undefined ? { losses: [], doubts: [] } : compareWithSource(config, this.image);
+  /** Throws a `Failure` that ends with `outcome` if the node would have less protection than its config allows. */
+  requireProtection(outcome: string): void {
+    if (this.unacceptedLosses.length === 0) return;
+    const advice = `Give it that protection, or add --set ${ALLOW_WEAKER_ACCESS}=true.`;
+    throw new Failure(`${this.describeProtection()[0]} ${outcome}`, advice);
   }
 
   /** Throws a `Failure` if the node takes the id of a broker without being one, or if its site seems misnumbered. */

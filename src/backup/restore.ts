@@ -3,10 +3,13 @@ import { mkdir, readdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { RESTORED_FILE } from "../cluster/data-directory.ts";
 import { MAX_LOCAL_BROKERS } from "../cluster/local-cluster-options.ts";
+import { BROKER_USER, CLIENT_USER } from "../cluster/security/cluster-security.ts";
 import { asFailure } from "../cluster/system-failure.ts";
 import type { NodeConfig } from "../core/config/node-config.ts";
 import { DiskError, type DiskLock, type Ports } from "../core/ports/index.ts";
 import type { MetadataRecord } from "../core/protocol/metadata-records.ts";
+import type { SourceProtection } from "../core/security/recorded-protection.ts";
+import { isProtected, protectionOf } from "../core/security/source-protection.ts";
 import { STAGING } from "../core/storage/directories/unfinished-restore.ts";
 import { StorageError } from "../core/storage/storage-error.ts";
 import { lockDirectory } from "../runtime/disk/directory-lock.ts";
@@ -48,7 +51,8 @@ export async function restoreCluster(backup: SavedCluster, path: string): Promis
     const text = `The backup has ${ids.length} brokers, but \`holdfast up\` runs at most ${MAX_LOCAL_BROKERS}.`;
     throw new Failure(text, "Restore each node with --config.", ExitCode.usage);
   }
-  const records = [...restoredRecords(backup.image, ids)];
+  const source = protectionOf(backup.image);
+  const records = [...restoredRecords(backup.image, ids)].filter((each) => !grantsSuperUser(each, source));
   const nodes = ids.map((_, index) => index + 1);
   const root = resolve(path);
   const ports = filePorts();
@@ -58,7 +62,8 @@ export async function restoreCluster(backup: SavedCluster, path: string): Promis
       const layout = { nodeId, savedId: ids[nodeId - 1], logDirs: [directory], metadataLogDir: directory };
       const node = await StagedNode.open(ports, layout);
       await node.advance(backup);
-      await node.finish(backup, records, null);
+      // Nobody keeps a password for the super users of `up`, so their names do not matter.
+      await node.finish(backup, records, null, { principals: [] });
       await publish(ports.disk, layout, await node.sync(), restrict);
     }
     await replaceFileDurably(join(stagingOf(root), RESTORED_FILE), "");
@@ -66,6 +71,12 @@ export async function restoreCluster(backup: SavedCluster, path: string): Promis
     moveEntries(ports.disk, stagingOf(root), root, restrict);
   });
   return { nodes, directories: [root], cluster: null };
+}
+
+/** Returns whether a record is the password of an ordinary user who has the name of a super user of `up`. */
+function grantsSuperUser({ kind, value }: MetadataRecord, source: SourceProtection): boolean {
+  if (kind !== "UserScramCredentialRecord" || ![BROKER_USER, CLIENT_USER].includes(value.name)) return false;
+  return isProtected(source) && !source.rules?.superUsers.includes(`User:${value.name}`);
 }
 
 /** Restores one node of `holdfast serve` into the empty directories that its configuration names. */
@@ -79,17 +90,14 @@ export async function restoreNode(
   const [layout, ports] = [layoutOf(config), filePorts()];
   const cluster = new NewCluster(backup.image, own);
   cluster.requireRole();
+  cluster.requireProtection("Nothing was written.");
   for (const text of [cluster.describeNodes(), ...cluster.describeProtection()]) say(text);
   const directories = directoriesOf(layout);
   await fillDirectories(directories, async () => {
     const node = await StagedNode.open(ports, layout);
     await node.advance(backup);
-    await node.finish(
-      backup,
-      [...restoredRecords(backup.image), ...users],
-      initialVoters,
-      cluster.protection.losses.length === 0,
-    );
+    const records = [...restoredRecords(backup.image), ...users];
+    await node.finish(backup, records, initialVoters, { accepted: cluster.acceptedLosses });
     const logs = await node.sync();
     await backup.commit();
     await publish(ports.disk, layout, logs, restrict);

@@ -1,4 +1,5 @@
 import { DIRECTORY_UNASSIGNED } from "../core/base/uuid.ts";
+import { isAccessRulesRecord } from "../core/metadata/access/access-rules.ts";
 import { ELR_VERSION } from "../core/metadata/feature-levels.ts";
 import { type MetadataImage, RECOVERED } from "../core/metadata/image.ts";
 import { MetadataFloors } from "../core/metadata/restored-metadata.ts";
@@ -57,7 +58,7 @@ export function* restoredRecords(image: MetadataImage, brokerIds?: readonly numb
       const fresh = { brokerId: newId(record.value.brokerId), brokerEpoch: RESTORED_BROKER_EPOCH, endPoints: [] };
       yield { ...record, value: { ...record.value, ...fresh } };
     } else if (record.kind === "ConfigRecord") {
-      const value = configs.restore(record.value);
+      const value = isAccessRulesRecord(record) ? null : configs.restore(record.value);
       if (value !== null) yield { ...record, value };
     } else yield record;
   }

@@ -1,9 +1,8 @@
-import { existsSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { formatProperties } from "../core/config/properties.ts";
-import { sourceProtectionPath } from "../core/security/source-protection.ts";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.ts";
+import { makeDirectories } from "../runtime/disk/make-directories.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
 import {
   createTemporaryDirectory,
@@ -31,6 +30,7 @@ import {
 } from "./port-plan.ts";
 import { withReplacedBrokers } from "./replacement.ts";
 import { openSecurity, requireAuthorizedBrokers, wasSecured } from "./security/cluster-security.ts";
+import { inheritsSecurity } from "./security/copied-security.ts";
 
 const HOST = "127.0.0.1";
 const IPV6_LOOPBACK = "::1";
@@ -80,7 +80,7 @@ export async function makePlan(
     }
     const clusterId = saved?.clusterId ?? options.from?.clusterId ?? newUuid();
     const hosts = ["localhost", HOST, IPV6_LOOPBACK, ...options.advertise.map(({ host }) => host)];
-    const isSecure = Boolean(options.secure) || wasSecured(directory);
+    const isSecure = Boolean(options.secure) || wasSecured(directory) || inheritsSecurity(options);
     const securityOptions = { isDurable: !ephemeral, onWarning: (text: string) => observer.onWarning?.(text) };
     const layout: ClusterPlan = {
       clusterId,
@@ -98,11 +98,6 @@ export async function makePlan(
       advertise: options.advertise,
       security: isSecure ? await openSecurity(directory, hosts, securityOptions) : null,
     };
-    if (!isSecure && existsSync(sourceProtectionPath({ metadataLogDir: layout.brokers[0].dataDir }))) {
-      observer.onWarning?.(
-        "This cluster was restored from one with ACLs, logins or TLS, which --secure would apply here too.",
-      );
-    }
     const clusterPlan = options.replaced ? await withReplacedBrokers(layout, options.replaced) : layout;
     chosen = clusterPlan.ports;
     if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);
@@ -210,10 +205,8 @@ function brokerPlan(directory: string, engine: Engine, ports: ClusterPorts, id: 
 /** Writes the properties of each broker. */
 export async function writeConfiguration(plan: ClusterPlan, engine: Engine): Promise<void> {
   const directory = join(plan.directory, "config");
-  await Promise.all([
-    plan.ephemeral ? mkdir(directory, { recursive: true }) : makeDirectoriesDurably(directory),
-    mkdir(join(plan.directory, "logs"), { recursive: true }),
-  ]);
+  makeDirectories(join(plan.directory, "logs"));
+  await (plan.ephemeral ? makeDirectories(directory) : makeDirectoriesDurably(directory));
   await Promise.all(
     plan.brokers.map((broker) => {
       const properties = {

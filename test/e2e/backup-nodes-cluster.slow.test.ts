@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
 import { STANDARD_AUTHORIZER } from "../../src/core/config/unsupported.ts";
+import { Holdfast } from "../../src/index.ts";
 import { untilServing } from "../support/cluster.ts";
 import { CommandLine } from "../support/command-line.ts";
 import { freePorts, NodeGroup } from "../support/node-group.ts";
@@ -89,19 +90,43 @@ test("a restored node refuses a weaker config than it was restored with, until i
   await untilServing(site, 60_000);
 });
 
-test("a restore with less protection warns, and so does its start", async (context) => {
+test("a restore with less protection writes nothing, unless that is allowed", async (context) => {
   const site = await newSite(1, {}, context);
-  const { stdout, stderr } = await cli.run(["backup", "restore", place, ...configOf(site), "--standalone", "--json"]);
-  assert.match(stderr, /Node 1 would have less protection than the source had\. The cluster has 1 ACL/);
+  const restore = ["backup", "restore", place, ...configOf(site), "--standalone", "--json"];
+  const open = [
+    "--set",
+    `authorizer.class.name=${STANDARD_AUTHORIZER}`,
+    "--set",
+    "allow.everyone.if.no.acl.found=true",
+  ];
+  assert.match(
+    (await cli.run([...restore, ...open])).stderr,
+    /allow.everyone.* admitted only super.users.*Nothing was written/,
+  );
+  const refused = await cli.run(restore);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /would have less protection .* 1 ACL.*Nothing was written.*allow.weaker.access=true/s);
+  const { stdout } = await cli.run([...restore, "--set", "holdfast.allow.weaker.access=true"]);
   assert.match(JSON.parse(stdout).protectionLosses.join(), /no authorizer/);
   await site.start();
   await site.untilLogged(1, /no authorizer.*is ready/s);
+});
 
-  const dataDir = join(cli.scratch, "for up");
-  assert.match(await cli.out("backup", "restore", place, "--data-dir", dataDir), /--data-dir '.*for up' --secure`/);
-  const up = cli.start(["up", "--data-dir", dataDir, "--any-port", "--no-console", "--json"]);
-  await up.lines(1);
-  assert.match((await cli.stop(up)).stderr, /restored from one with ACLs, logins or TLS/);
+test("a restored directory starts secured, as a process or within a program", async () => {
+  for (const mode of ["processes", "in-process"] as const) {
+    const dataDir = join(cli.scratch, `for ${mode}`);
+    assert.match(await cli.out("backup", "restore", place, "--data-dir", dataDir), /--data-dir '.*for .*' --secure`/);
+    await using cluster = await Holdfast.start({ dataDir, mode });
+    assert.equal((await cluster.records("salaries"))[0].text(), "secret");
+    const anonymous = await cli.run([
+      "consume",
+      "salaries",
+      "--from-beginning",
+      "--bootstrap-server",
+      cluster.bootstrapServers,
+    ]);
+    assert.deepEqual([anonymous.stdout, anonymous.code === 0], ["", false]);
+  }
 });
 
 test("a standby's output and metrics have the brokers that it leaves to others, and its lack of protection", async (context) => {

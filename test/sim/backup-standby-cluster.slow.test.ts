@@ -162,6 +162,7 @@ test("a standby reports a new broker and new ACLs as they come, and is not promo
   const rounds = await RoundsScene.start(undefined, [1], {
     "authorizer.class.name": STANDARD_AUTHORIZER,
     "super.users": "User:ANONYMOUS",
+    "allow.everyone.if.no.acl.found": "true",
   });
   rounds.scene.simulated.cluster.broker(3).kill();
   await rounds.scene.simulated.pass(20_000);

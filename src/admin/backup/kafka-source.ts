@@ -18,6 +18,8 @@ import { POSITION_PARTITIONS, positionLogs } from "./kafka-positions.ts";
 import { type LedTopic, TopicReader, type TopicReading } from "./kafka-topics.ts";
 import { derivedUuid, type LogName } from "./manifest.ts";
 
+/** A backup that had to log in knows that much of another Kafka's access. */
+const ONLY_LOGINS_KNOWN = { authorizer: null, superUsers: [], hasLogins: true, certificateListeners: [] };
 const RETRY_PAUSE_MS = 200;
 /** Apache Kafka's default of `delete.retention.ms`, for a cluster that does not report it. */
 const ASSUMED_DELETE_RETENTION_MS = 86_400_000;
@@ -152,7 +154,8 @@ export class KafkaSource implements CutSource {
     const cause = offlineFlaw([...offline, ...leaderless]) ?? groupFlaw ?? busyFlaw ?? listing.flaw ?? acls.flaw;
     // Clients choose the names of groups, and the flaw is printed in many places.
     const flaw = cause?.replace(/\p{C}/gu, "?") ?? null;
-    const metadata = encodePortableMetadata(image, ports, false);
+    const rules = admin.runtime.hasCredentials ? ONLY_LOGINS_KNOWN : undefined;
+    const metadata = encodePortableMetadata(image, ports, { showsUsers: false, rules });
     const cut = { clusterId, metadata, lacksUsers: false, takenAt, earliestMs, image, logs, offline, flaw };
     return { cut, lacksGroups: groupFlaw !== null };
   }

@@ -112,7 +112,7 @@ export class Planner {
       const known = epochs.get(keyOf({ topicId, partition })) ?? 0;
       return { ...record, value: { ...record.value, leaderEpoch: Math.max(leaderEpoch, known) } };
     });
-    const batches = encodePortableMetadata(imageFromSnapshot(records, 0, 0), ports, true);
+    const batches = encodePortableMetadata(imageFromSnapshot(records, 0, 0), ports, { showsUsers: true });
     states.metadata = stateText(ports.digest, { ...metadata, batches });
     return { clusterId, savedAt, states, producers: snapshots, partitions, problems };
   }

@@ -4,7 +4,13 @@ import { GROUP_COORDINATOR, SHARE_COORDINATOR } from "../../core/metadata/coordi
 import { ConfigResource } from "../../core/metadata/image.ts";
 import type { Disk, Ports } from "../../core/ports/index.ts";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
-import { encodeSourceProtection, isProtected, sourceProtectionPath } from "../../core/security/source-protection.ts";
+import {
+  encodeSourceProtection,
+  isProtected,
+  protectionOf,
+  type StoredProtection,
+  sourceProtectionPath,
+} from "../../core/security/source-protection.ts";
 import { INDEX_CACHE } from "../../core/server/broker/tiered-topics.ts";
 import { formatNode, type InitialVoters } from "../../core/server/format.ts";
 import {
@@ -144,14 +150,14 @@ export class StagedNode {
   }
 
   /**
-   * Adds what turns the logs of `saved` into those of a node that has stopped cleanly. With `keepsProtection`, its first
-   * start refuses a config with less protection than the source had.
+   * Adds what turns the logs of `saved` into those of a node that has stopped cleanly. Its first start compares its
+   * config with the source's protection, as amended by `changes`.
    */
   async finish(
     saved: SavedCluster,
     restored: readonly MetadataRecord[],
     initialVoters: InitialVoters | null,
-    keepsProtection = false,
+    changes: Partial<StoredProtection> = {},
   ): Promise<void> {
     const { disk, layout } = this;
     const own = new Map(this.ownLogs(saved).map((log) => [keyOf(log), log]));
@@ -175,9 +181,10 @@ export class StagedNode {
       { ...places, initialVoters, clusterId, timestamp, restored, release: RELEASE, ignoreFormatted: false },
       ports,
     );
-    if (isProtected(saved.image)) {
+    const protection = { ...protectionOf(saved.image), accepted: [], ...changes };
+    if (isProtected(protection)) {
       const path = sourceProtectionPath({ metadataLogDir: places.metadataDirectory });
-      disk.writeFileAtomicallySync(path, Buffer.from(encodeSourceProtection(saved.image, keepsProtection)));
+      disk.writeFileAtomicallySync(path, Buffer.from(encodeSourceProtection(protection)));
     }
     for (const [index, path] of directories.entries()) {
       const logs = [...own.values()].filter((log) => stagedOf(log).state.directory === index);

@@ -1,6 +1,5 @@
 import type { MetadataImage } from "../../core/metadata/image.ts";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
-import { ALLOW_WEAKER_ACCESS } from "../../core/security/recorded-protection.ts";
 import type { InitialVoters } from "../../core/server/format.ts";
 import { Failure } from "../../runtime/failure.ts";
 import type { NewCluster } from "../new-cluster.ts";
@@ -34,12 +33,8 @@ export class Review {
     const cluster = clusterOf(this.site, image, this.initialVoters);
     this.cluster = cluster;
     cluster.requireRole();
-    const protection = cluster.describeProtection();
-    if (cluster.unacceptedLosses.length > 0) {
-      const advice = `Give it that protection, or add --set ${ALLOW_WEAKER_ACCESS}=true.`;
-      throw new Failure(`${protection[0]} It was not promoted.`, advice);
-    }
-    for (const text of [cluster.describeNodes(), ...protection]) this.say(text);
+    cluster.requireProtection("It was not promoted.");
+    for (const text of [cluster.describeNodes(), ...cluster.describeProtection()]) this.say(text);
   }
 
   /** Call this after `judge`. If it `mayRefuse`, throws a `Failure` for a node that could never join the others. */

@@ -180,9 +180,9 @@ export class Standby {
     const { rounds, layout, restrict } = this.site;
     const promoted = await rounds.readTakenAt(round, takenAt);
     const moment = await this.advance({ ...promoted, restoredClusterId });
-    const { losses } = clusterOf(this.site, moment.image, initialVoters).protection;
+    const accepted = clusterOf(this.site, moment.image, initialVoters).acceptedLosses;
     const records = [...restoredRecords(moment.image), ...lastReportOf(promoted), ...users];
-    await this.node.finish(moment, records, initialVoters, losses.length === 0);
+    await this.node.finish(moment, records, initialVoters, { accepted });
     await publish(this.disk, layout, await this.save(true), restrict);
   }
 }

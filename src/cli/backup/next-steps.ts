@@ -3,7 +3,7 @@
 import type { NewCluster } from "../../backup/new-cluster.ts";
 import { formatShellCommand } from "../../console/command-line.ts";
 import type { MetadataImage } from "../../core/metadata/image.ts";
-import { isProtected } from "../../core/security/source-protection.ts";
+import { isProtected, protectionOf } from "../../core/security/source-protection.ts";
 import type { TargetOptions } from "./target.ts";
 
 type NodeOptions = Omit<TargetOptions, "config" | "dataDir">;
@@ -31,6 +31,6 @@ export function otherNodesAdvice({ addScram = [] }: NodeOptions, cluster: NewClu
 }
 
 export function upCommand(dataDir: string, image: MetadataImage): string {
-  const secure = isProtected(image) || image.scram.size > 0 ? ["--secure"] : [];
+  const secure = isProtected(protectionOf(image)) || image.scram.size > 0 ? ["--secure"] : [];
   return formatShellCommand(["holdfast", "up", "--data-dir", dataDir, ...secure]);
 }

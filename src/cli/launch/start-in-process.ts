@@ -3,6 +3,7 @@ import { InProcessCluster } from "../../cluster/in-process/in-process-cluster.ts
 import type { LocalClusterOptions } from "../../cluster/local-cluster.ts";
 import { choosePortsFor } from "../../cluster/make-plan.ts";
 import type { ClusterPorts } from "../../cluster/port-plan.ts";
+import { inheritsSecurity } from "../../cluster/security/copied-security.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { wallMs } from "../../runtime/time/real-time.ts";
 import { note } from "../output/output.ts";
@@ -26,6 +27,7 @@ export async function startInProcess(
     shape.dataDir !== null && "--data-dir",
     shape.engine !== "holdfast" && `--engine ${shape.engine}`,
     shape.secure && "--secure",
+    inheritsSecurity(shape) && "the snapshot of a secured cluster",
     properties[TIERED_STORAGE]?.trim().toLowerCase() === "true" && `--set ${TIERED_STORAGE}=true`,
     shape.respawn && "--restart",
     shape.advertise.length > 0 && "--listen, --advertise or --docker",

@@ -33,7 +33,7 @@ export async function consultStore(
     return { survivor: completed, store: { ...topics, problem: null } };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return { survivor, store: { added: [], updated: [], blocked: [], problem: error.message } };
+    return { survivor, store: { added: [], updated: [], blocked: [], closed: [], problem: error.message } };
   }
 }
 
@@ -55,12 +55,14 @@ function brokerFileOf({ nodes, upDirectories, configFiles }: ChosenNodes): strin
   return [...configFiles, ...files].find((path) => existsSync(path) && enablesTiers(path));
 }
 
-export function storeLines({ added, updated, blocked, problem }: StorePlan): string[] {
+export function storeLines({ added, updated, blocked, closed, problem }: StorePlan): string[] {
   const lines: string[] = [];
   if (added.length > 0) lines.push(`From the remote store: the topics ${namesText(added)}`);
   if (updated.length > 0) lines.push(`From the remote store: the later replicas and configs of ${namesText(updated)}`);
   if (blocked.length > 0)
     lines.push(`Left in the remote store, because other topics have their names: ${namesText(blocked)}`);
+  if (closed.length > 0)
+    lines.push(`Read is denied to User:* until you restore their ACLs and delete that denial: ${namesText(closed)}`);
   if (problem !== null) {
     lines.push(`The remote store was not read. ${printable(problem)}`);
     lines.push(

@@ -13,6 +13,7 @@ import {
 } from "../port-plan.ts";
 import { type ReplacedBroker, withReplacedBrokers } from "../replacement.ts";
 import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../security/cluster-security.ts";
+import { inheritsSecurity } from "../security/copied-security.ts";
 import { type ClusterSnapshot, MEMORY_DIRECTORY } from "../snapshots/cluster-snapshot.ts";
 
 export interface InProcessOptions {
@@ -68,9 +69,9 @@ export async function withPlan<T>(
     if (opened !== null) await saveClusterState(opened.directory, { format: 1, engine: "holdfast", clusterId, ports });
     const directory = opened?.directory ?? MEMORY_DIRECTORY;
     let created: ClusterPlan["security"] = null;
-    if (opened === null) created = options.secure ? newSecurity(HOSTS) : null;
-    else if (options.secure || wasSecured(directory))
-      created = await openSecurity(directory, HOSTS, { isDurable: true });
+    const isSecure = options.secure || (!options.from?.security && inheritsSecurity(options));
+    if (opened === null) created = isSecure ? newSecurity(HOSTS) : null;
+    else if (isSecure || wasSecured(directory)) created = await openSecurity(directory, HOSTS, { isDurable: true });
     const security = options.from?.security ?? created;
     const { advertisedHost } = options;
     const ids = (options.from ?? options).brokerIds ?? [];

@@ -7,6 +7,7 @@ import type { MemoryDisk } from "../../runtime/disk/memory-disk.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { setImmediate } from "../../runtime/time/real-time.ts";
 import { placementOf } from "../placement.ts";
+import { requireSnapshotProtection } from "../security/copied-security.ts";
 import { type ClusterSnapshot, memoryDirectoryOf, restoredDisks } from "../snapshots/cluster-snapshot.ts";
 import type { ClusterParts } from "./cluster-parts.ts";
 import { hasDisplacedLeaders, hasOutOfSyncReplicas, latestImage, removeAllMembers } from "./restored-brokers.ts";
@@ -86,6 +87,7 @@ export class Restorer {
         ExitCode.usage,
       );
     }
+    requireSnapshotProtection(plan, snapshot);
     const restore = async (): Promise<void> => {
       await this.restartFrom(snapshot, disks);
       await withTimeout(readyTimeoutMs, "The restored cluster was not ready", (check) => this.prepareForClients(check));

@@ -6,7 +6,7 @@ import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
  * and machine-specific settings such as addresses, directories and credentials.
  */
 const LOCAL_PROPERTIES =
-  /^(listener|advertised\.|inter\.broker\.|controller\.(listener|quorum)|security\.|ssl\.|sasl\.|http\.|log\.dirs?$|metadata\.log\.dir$|cordoned\.|(node|broker)\.id|process\.roles$|authorizer\.|super\.users$|allow\.everyone|principal\.|connections\.max\.reauth|delegation\.|config\.providers|holdfast\.(sync|placement|ack\.after|audit\.log|seeded\.access|schema\.registry\.listener)$)|password|secret/;
+  /^(listener|advertised\.|inter\.broker\.|controller\.(listener|quorum)|security\.|ssl\.|sasl\.|http\.|log\.dirs?$|metadata\.log\.dir$|cordoned\.|(node|broker)\.id|process\.roles$|authorizer\.|super\.users$|allow\.everyone|principal\.|connections\.max\.reauth|delegation\.|config\.providers|holdfast\.(allow\.weaker\.access|sync|placement|ack\.after|audit\.log|seeded\.access|schema\.registry\.listener)$)|password|secret/;
 
 /** Kafka's resource type for broker configs. */
 const BROKER_RESOURCE = 4;

@@ -4,10 +4,11 @@ import type { NodeConfig } from "../config/node-config.ts";
 import { nodeConfigFrom } from "../config/node-config-from.ts";
 import { parseProperties } from "../config/properties.ts";
 import { STANDARD_AUTHORIZER } from "../config/unsupported.ts";
+import { accessRulesOf } from "../metadata/access/access-rules.ts";
 import { emptyImage, type MetadataImage } from "../metadata/image.ts";
 import { describeJvmRestrictions } from "./jvm-restrictions.ts";
-import { compareProtection, compareWithSource, type RecordedProtection } from "./recorded-protection.ts";
-import { encodeSourceProtection, parseSourceProtection } from "./source-protection.ts";
+import { compareProtection, compareWithSource, type SourceProtection } from "./recorded-protection.ts";
+import { encodeSourceProtection, parseSourceProtection, protectionOf } from "./source-protection.ts";
 
 /** `listeners` has entries of NAME:PROTOCOL:PORT. The one named C is the controller's. */
 function configOf(listeners: string, more = ""): NodeConfig {
@@ -73,7 +74,7 @@ test("ACLs need an authorizer, and what the metadata cannot show is a doubt", ()
     image,
   );
   assert.deepEqual(losses, []);
-  assert.match(doubts.join(), /without a certificate.*SCRAM users.*allow\.everyone/);
+  assert.match(doubts.join(), /without a certificate.*allow\.everyone.*SCRAM users/);
   assert.deepEqual(compareProtection(configOf("A:SASL_SSL:1", authorizer), image), { losses: [], doubts: [] });
   assert.match(compareProtection(configOf("A:SSL:1", "ssl.client.auth=required"), image).doubts[0], /OpenSSL's rules/);
   const mutual = configOf("A:SASL_SSL:1", "listener.name.a.ssl.client.auth=required");
@@ -110,21 +111,61 @@ test("options of the JVM that restrict TLS are a loss, but only for a node with 
   assert.deepEqual(describeJvmRestrictions(configOf("A:SASL_PLAINTEXT:1"), environment), []);
 });
 
+const AUTHORIZER = `authorizer.class.name=${STANDARD_AUTHORIZER}\n`;
+const OPEN = `${AUTHORIZER}allow.everyone.if.no.acl.found=true`;
+
+/** Returns a source as its restored node reads it. Without `properties`, its backup is from an earlier release. */
+function sourceOf(listeners: string, properties: string | null, counts = {}): SourceProtection {
+  const { cluster, acls, scram } = imageOf(listeners, counts);
+  const rules = properties === null ? null : accessRulesOf(configOf(listeners, properties));
+  const text = encodeSourceProtection({ cluster, acls, scram, rules, principals: ["User:ann"], accepted: [] });
+  return parseSourceProtection(text) ?? assert.fail();
+}
+
+function lossesOf(listeners: string, properties: string, source: SourceProtection): string {
+  return compareWithSource(configOf(listeners, properties), source).losses.join();
+}
+
 test("a restored node is compared with its source's listeners, or told that the backup cannot show them", () => {
-  const stored = (listeners: string, nodeId: number) =>
-    parseSourceProtection(encodeSourceProtection(imageOf(listeners, { nodeId }), true)) ?? assert.fail();
   for (const nodeId of [1, 2]) {
-    const losses = (now: string): string =>
-      compareWithSource(configOf(now), stored("A:SASL_SSL:1 C:SSL:9", nodeId)).losses.join();
+    const losses = (now: string): string => lossesOf(now, "", sourceOf("A:SASL_SSL:1 C:SSL:9", "", { nodeId }));
     assert.equal(losses("A:SASL_SSL:2 C:SSL:9"), "");
     assert.match(losses("A:SASL_PLAINTEXT:2 C:SSL:9"), /A \(SASL_SSL, port 1\) would become/);
     assert.match(losses("A:SASL_SSL:2"), /C \(SSL, port 9\) would become/);
   }
-  const doubts = (now: string, source: RecordedProtection): string =>
-    compareWithSource(configOf(now), source).doubts.join();
-  assert.equal(doubts("A:PLAINTEXT:1", imageOf("A:PLAINTEXT:1")), "");
-  assert.match(doubts("A:SASL_SSL:1", imageOf("A:SASL_SSL:1")), /no authorizer.class.name. If the source had one/);
-  assert.match(doubts("A:SSL:1", imageOf("A:SSL:1")), /admits clients without a certificate/);
-  assert.match(doubts("A:PLAINTEXT:1", emptyImage()), /does not record the listeners, and A \(PLAINTEXT/);
+  const plain = configOf("A:PLAINTEXT:1");
+  assert.deepEqual(compareWithSource(plain, sourceOf("A:PLAINTEXT:1", null)), { losses: [], doubts: [] });
+  const foreign = protectionOf(emptyImage());
+  assert.match(compareWithSource(plain, foreign).doubts.join(), /does not record the listeners, and A \(PLAINTEXT/);
+  const rules = { authorizer: null, superUsers: [], hasLogins: true, certificateListeners: [] };
+  assert.match(lossesOf("A:PLAINTEXT:1", AUTHORIZER, { ...foreign, rules }), /required a login/);
+  assert.equal(lossesOf("A:SASL_SSL:1", AUTHORIZER, { ...foreign, rules }), "");
   for (const damaged of ["", "{}", '{"brokers":[1]}']) assert.equal(parseSourceProtection(damaged), null);
+});
+
+test("a restored node must keep the rules of its source's file, and the strict ones if these are unknown", () => {
+  for (const [listeners, strict, weak, loss] of [
+    ["A:SASL_SSL:1", AUTHORIZER, "", /no authorizer.class.name/],
+    ["A:SASL_SSL:1", AUTHORIZER, OPEN, /allow.everyone.if.no.acl.found opens/],
+    ["A:SSL:1", `${AUTHORIZER}ssl.client.auth=required`, AUTHORIZER, /admits clients without a certificate/],
+  ] as const) {
+    for (const recorded of [strict, null]) {
+      assert.match(lossesOf(listeners, weak, sourceOf(listeners, recorded)), loss);
+      assert.equal(lossesOf(listeners, strict, sourceOf(listeners, recorded)), "");
+    }
+    assert.equal(lossesOf(listeners, weak, sourceOf(listeners, weak)), "");
+  }
+});
+
+test("a restored node may have new super users, but none that was an ordinary or anonymous client", () => {
+  const source = sourceOf("A:SASL_SSL:1", `${AUTHORIZER}super.users=User:root`);
+  const losses = (users: string): string => lossesOf("A:SASL_SSL:1", `${AUTHORIZER}super.users=${users}`, source);
+  assert.equal(losses("User:root;User:CN=standby-1"), "");
+  assert.match(losses("User:ann;User:ANONYMOUS"), /User:ann would become one of the super.users.*User:ANONYMOUS/);
+});
+
+test("the file that an earlier release has left in a restored node accepts no loss", () => {
+  const source = parseSourceProtection('{"brokers":[],"controllers":[],"acls":2,"credentials":0,"wasKept":false}');
+  assert.deepEqual(source?.accepted, []);
+  assert.match(lossesOf("A:PLAINTEXT:1", "", source), /2 ACLs/);
 });

@@ -2,9 +2,9 @@
 import { counted } from "../base/text.ts";
 import type { ConfigFiles } from "../config/config-files.ts";
 import { environmentProperties } from "../config/environment.ts";
-import { clientAuthOf, ListenerValues } from "../config/listener-values.ts";
 import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.ts";
 import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.ts";
+import { type AccessRules, accessRulesOf, requiresLogin } from "../metadata/access/access-rules.ts";
 import type { Endpoint } from "../metadata/image.ts";
 import { describeJvmRestrictions } from "./jvm-restrictions.ts";
 
@@ -12,6 +12,8 @@ export const ALLOW_WEAKER_ACCESS = "holdfast.allow.weaker.access";
 export const WEAKER_ACCESS_REMEDY: string = `Give the node the protection that it had, or set ${ALLOW_WEAKER_ACCESS}=true.`;
 
 const PROTOCOL_NAMES = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+const OPEN_WITHOUT_ACL = "allow.everyone.if.no.acl.found opens every resource that has no ACL.";
+const NOT_RECORDED = "The backup does not record whether the source did that too.";
 
 /** The differences, as sentences. */
 export interface ProtectionChanges {
@@ -30,54 +32,84 @@ export interface RecordedProtection {
   readonly scram: { readonly size: number };
 }
 
+/** What the backup of a cluster shows besides. */
+export interface SourceProtection extends RecordedProtection {
+  /** Null if the backup is from an earlier release. */
+  readonly rules: AccessRules | null;
+  /** The principals that have a SCRAM password or an ACL. */
+  readonly principals: readonly string[];
+}
+
 /** Compares a config with the metadata in Apache Kafka's directories. */
 export function compareProtection(
   config: NodeConfig,
   image: RecordedProtection,
   environment: ConfigFiles["environment"] = {},
 ): ProtectionChanges {
-  const otherRules = config.listeners
-    .filter((each) => requiresCertificate(config, each))
-    .map(
-      ({ name }) =>
-        `The listener ${name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`,
-    );
+  const otherRules = accessRulesOf(config).certificateListeners.map(
+    (name) => `The listener ${name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`,
+  );
+  const openings = [
+    ...uncheckedListeners(config),
+    ...(image.acls.size > 0 && config.boolean("allow.everyone.if.no.acl.found") ? [OPEN_WITHOUT_ACL] : []),
+  ];
   return {
     losses: [...findLosses(config, image), ...describeJvmRestrictions(config, environment)],
-    doubts: [...otherRules, ...findDoubts(config, image), ...findOtherReadings(config, environment)],
+    doubts: [...otherRules, ...openings, ...lockedOutUsers(config, image), ...findOtherReadings(config, environment)],
   };
 }
 
 /** Compares the config of a restored or promoted node with the metadata of its source. */
-export function compareWithSource(config: NodeConfig, source: RecordedProtection): ProtectionChanges {
-  const [losses, doubts] = [findLosses(config, source), findDoubts(config, source)];
+export function compareWithSource(config: NodeConfig, source: SourceProtection): ProtectionChanges {
+  const { rules } = source;
+  const losses = findLosses(config, source, rules?.certificateListeners);
+  const doubts = lockedOutUsers(config, source);
   const former = formerListeners(source.cluster.brokers, config.nodeId);
   const open = config.listeners.find((each) => !usesTls(each.securityProtocol) || !requiresLogin(config, each));
   // The backup of another Kafka has no listeners.
   if (former.length === 0 && open !== undefined)
     doubts.push(`The backup does not record the listeners, and ${describe(open)} lacks TLS or logins.`);
-  const hadPrincipals = former.some(({ securityProtocol: each }) => usesSasl(each) || usesTls(each));
-  if (hadPrincipals && source.acls.size === 0 && !hasAuthorizer(config))
-    doubts.push(
-      "This node has no authorizer.class.name. If the source had one, it may have admitted only super.users.",
-    );
-  return { losses, doubts };
+  return { losses: config.isBroker ? [...losses, ...ruleLosses(config, source, former)] : losses, doubts };
 }
 
-function hasAuthorizer(config: NodeConfig): boolean {
-  return config.text("authorizer.class.name") !== "";
+/** Compares what only a broker's file decides. If the backup does not record a rule, it counts as the strict one. */
+function ruleLosses(config: NodeConfig, source: SourceProtection, former: readonly ListenerConfig[]): string[] {
+  const { rules, acls, principals } = source;
+  const own = accessRulesOf(config);
+  const losses: string[] = [];
+  if (former.length === 0 && rules?.hasLogins && !own.hasLogins)
+    losses.push("The source required a login, but no listener of this node does.");
+  if (rules === null && former.some(({ securityProtocol: each }) => usesTls(each) && !usesSasl(each)))
+    losses.push(...uncheckedListeners(config).map((text) => `${text} ${NOT_RECORDED}`));
+  const hadUsers = rules?.hasLogins ?? former.some(({ securityProtocol: each }) => usesSasl(each) || usesTls(each));
+  const isUnclear = rules?.authorizer == null && (hadUsers || acls.size > 0);
+  if (isUnclear || rules?.authorizer === "closed") {
+    const before = isUnclear ? NOT_RECORDED : "The source admitted only super.users to these.";
+    if (own.authorizer === "open") losses.push(`${OPEN_WITHOUT_ACL} ${before}`);
+    if (own.authorizer === "none" && acls.size === 0)
+      losses.push(`This node has no authorizer.class.name, which opens all resources. ${before}`);
+  }
+  if (rules?.authorizer === "closed" || rules?.authorizer === "open") {
+    const wasOrdinary = (each: string): boolean =>
+      !rules.superUsers.includes(each) && (each === "User:ANONYMOUS" || principals.includes(each));
+    for (const each of own.superUsers.filter(wasOrdinary)) losses.push(`${each} would become one of the super.users.`);
+  }
+  return losses;
 }
 
-function findLosses(config: NodeConfig, image: RecordedProtection): string[] {
+/** `certified` names the recorded listeners that are known to have required a client certificate. */
+function findLosses(config: NodeConfig, image: RecordedProtection, certified: readonly string[] = []): string[] {
   const isForControllers = ({ name }: ListenerConfig): boolean => config.controllerListenerNames.includes(name);
   // A registration has the advertised ports.
   const all = config.listeners.map((own) => config.advertisedListeners.find(({ name }) => name === own.name) ?? own);
   const forClients = all.filter((each) => !isForControllers(each));
+  const compare = (current: readonly ListenerConfig[], nodes: Registrations): string[] =>
+    listenerLosses(config, current, formerListeners(nodes, config.nodeId), certified);
   const losses = [
-    ...listenerLosses(config, forClients, formerListeners(image.cluster.brokers, config.nodeId)),
-    ...listenerLosses(config, all.filter(isForControllers), formerListeners(image.cluster.controllers, config.nodeId)),
+    ...compare(forClients, image.cluster.brokers),
+    ...compare(all.filter(isForControllers), image.cluster.controllers),
   ];
-  if (image.acls.size > 0 && !hasAuthorizer(config))
+  if (image.acls.size > 0 && accessRulesOf(config).authorizer === "none")
     losses.push(`The cluster has ${counted(image.acls.size, "ACL")}, but this node has no authorizer.class.name.`);
   return losses;
 }
@@ -100,12 +132,15 @@ function listenerLosses(
   config: NodeConfig,
   current: readonly ListenerConfig[],
   former: readonly ListenerConfig[],
+  certified: readonly string[],
 ): string[] {
   if (current.length === 0 || former.length === 0) return [];
-  const keeps = (now: ListenerConfig, { securityProtocol: before }: ListenerConfig): boolean =>
-    (usesTls(now.securityProtocol) || !usesTls(before)) && (requiresLogin(config, now) || !usesSasl(before));
+  const keeps = (now: ListenerConfig, { name, securityProtocol: before }: ListenerConfig): boolean =>
+    (usesTls(now.securityProtocol) || !usesTls(before)) &&
+    (requiresLogin(config, now) || !(usesSasl(before) || certified.includes(name)));
   const weakened = current.flatMap((now) => {
     const replaced = predecessorsOf(now, former).find((before) => !keeps(now, before));
+    if (replaced?.securityProtocol === now.securityProtocol) return withoutCertificate(now);
     if (replaced !== undefined) return `The listener ${describe(replaced)} would become ${describe(now)}.`;
     if (former.some((before) => keeps(now, before))) return [];
     return `The listener ${describe(now)} is weaker than every recorded one, such as ${describe(former[0])}.`;
@@ -122,32 +157,27 @@ function predecessorsOf(now: ListenerConfig, former: readonly ListenerConfig[]):
   return same.length > 0 ? same : former.filter(({ name, port }) => name === now.name || port === now.port);
 }
 
-function requiresLogin(config: NodeConfig, listener: ListenerConfig): boolean {
-  return usesSasl(listener.securityProtocol) || requiresCertificate(config, listener);
-}
-
-function requiresCertificate(config: NodeConfig, { name, securityProtocol }: ListenerConfig): boolean {
-  const values = new ListenerValues(config, name);
-  return usesTls(securityProtocol) && clientAuthOf(values, usesSasl(securityProtocol)) === "required";
-}
-
 function describe({ name, securityProtocol, port }: ListenerConfig): string {
   return `${name} (${PROTOCOL_NAMES[securityProtocol]}, port ${port})`;
 }
 
-function findDoubts(config: NodeConfig, { acls, scram }: RecordedProtection): string[] {
-  const doubts = config.listeners.flatMap((each) => {
-    if (!usesTls(each.securityProtocol) || requiresLogin(config, each)) return [];
-    return `The listener ${each.name} admits clients without a certificate (ssl.client.auth).`;
-  });
+function withoutCertificate({ name }: ListenerConfig): string {
+  return `The listener ${name} admits clients without a certificate (ssl.client.auth).`;
+}
+
+/** Describes the listeners that have TLS, but admit everyone. */
+function uncheckedListeners(config: NodeConfig): string[] {
+  return config.listeners
+    .filter((each) => usesTls(each.securityProtocol) && !requiresLogin(config, each))
+    .map(withoutCertificate);
+}
+
+function lockedOutUsers(config: NodeConfig, { scram }: RecordedProtection): string[] {
   const acceptsScram = config.listeners
     .flatMap(({ name, securityProtocol }) => (usesSasl(securityProtocol) ? listenerMechanisms(config, name) : []))
     .some(({ mechanism }) => mechanism.passwordStore === "metadata");
-  if (scram.size > 0 && config.isBroker && !acceptsScram)
-    doubts.push("The cluster has SCRAM users, but no listener lets them log in.");
-  if (acls.size > 0 && config.boolean("allow.everyone.if.no.acl.found"))
-    doubts.push("allow.everyone.if.no.acl.found opens every resource that has no ACL.");
-  return doubts;
+  const isLockedOut = scram.size > 0 && config.isBroker && !acceptsScram;
+  return isLockedOut ? ["The cluster has SCRAM users, but no listener lets them log in."] : [];
 }
 
 /** Names the values that Apache Kafka may have read as another user, password or rule. They may be secret. */

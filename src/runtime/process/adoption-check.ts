@@ -47,40 +47,54 @@ export function requireRecordedProtection(ports: Ports, config: NodeConfig, othe
     return;
   }
   const { losses, doubts } = compareProtection(config, image, process.env);
-  judge(ports, config, { losses: [...losses, ...otherLosses], doubts }, true);
+  judge(ports, config, { losses: [...losses, ...otherLosses], doubts });
 }
 
-/**
- * Compares the config of a restored node that has never been ready with its source. Throws a StartFailure if the
- * restore had a config that kept the protection, and this one does not.
- */
+/** Throws a StartFailure if a restored node that has never been ready has less protection than its source. */
 export function requireSourceProtection(ports: Ports, config: NodeConfig): void {
   const path = sourceProtectionPath(config);
-  onSourceFile(ports, path, () => {
-    const source = parseSourceProtection(new TextDecoder().decode(ports.disk.readFile(path)));
-    if (source === null) ports.logger.warn("The record of the source's protection is damaged.", { path });
-    else judge(ports, config, compareWithSource(config, source), source.wasKept);
-  });
+  const unknown = (why: string): void => {
+    const losses = [`${path} ${why}, so the protection of the restored data is unknown.`];
+    judge(ports, config, { losses, doubts: [] });
+  };
+  onSourceFile(
+    ports,
+    path,
+    (error) => unknown(`cannot be read (${error.code})`),
+    () => {
+      const source = parseSourceProtection(new TextDecoder().decode(ports.disk.readFile(path)));
+      if (source === null) unknown("is damaged");
+      else judge(ports, config, compareWithSource(config, source), source.accepted);
+    },
+  );
 }
 
 /** Call this when the node is ready. */
 export function forgetSourceProtection(ports: Ports, config: NodeConfig): void {
   const path = sourceProtectionPath(config);
-  onSourceFile(ports, path, () => ports.disk.remove(path));
+  const warn = ({ message: error }: DiskError): void =>
+    ports.logger.warn("The record of the source's protection cannot be removed.", { path, error });
+  onSourceFile(ports, path, warn, () => ports.disk.remove(path));
 }
 
-function onSourceFile({ disk, logger }: Ports, path: string, use: () => void): void {
+function onSourceFile({ disk }: Ports, path: string, onError: (error: DiskError) => void, use: () => void): void {
   try {
     if (disk.exists(path)) use();
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    logger.warn("The record of the source's protection cannot be used.", { path, error: error.message });
+    onError(error);
   }
 }
 
-function judge(ports: Ports, config: NodeConfig, { losses, doubts }: ProtectionChanges, mayRefuse: boolean): void {
-  if (mayRefuse && losses.length > 0 && !config.boolean(ALLOW_WEAKER_ACCESS)) {
-    const text = `This config would serve the data with less protection than it had. ${losses.join(" ")}`;
+function judge(
+  ports: Ports,
+  config: NodeConfig,
+  { losses, doubts }: ProtectionChanges,
+  accepted: readonly string[] = [],
+): void {
+  const refused = config.boolean(ALLOW_WEAKER_ACCESS) ? [] : losses.filter((each) => !accepted.includes(each));
+  if (refused.length > 0) {
+    const text = `This config would serve the data with less protection than it had. ${refused.join(" ")}`;
     throw new StartFailure(`${text} ${WEAKER_ACCESS_REMEDY}`, ExitCode.failure);
   }
   for (const reason of [...losses, ...doubts])

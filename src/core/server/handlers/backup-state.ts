@@ -1,4 +1,5 @@
 import { parseSuperUsers } from "../../config/security/super-users.ts";
+import { accessRulesOf } from "../../metadata/access/access-rules.ts";
 import { comparableTimeMs } from "../../metadata/controller/broker-clocks.ts";
 import { isInternalTopic } from "../../metadata/coordinator-types.ts";
 import type { RecordInput } from "../../protocol/records/builder.ts";
@@ -48,7 +49,8 @@ export function respondToBackup(call: BrokerCall<"backup">): void {
   else coordinator.commits.release();
   respondInSlices(request, scope.ports.timers, function* (slices) {
     const records: RecordInput[] = [];
-    yield* slices.forEach(includeMetadata ? portableRecords(scope.image, showsUsers) : [], (record) => {
+    const rules = accessRulesOf(scope.config);
+    yield* slices.forEach(includeMetadata ? portableRecords(scope.image, { showsUsers, rules }) : [], (record) => {
       records.push(record);
       return 1;
     });

@@ -1,4 +1,8 @@
+import { EVERY_USER, findNewReader } from "../../base/new-readers.ts";
 import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.ts";
+import { savedAccessRules } from "../../metadata/access/access-rules.ts";
+import { ACL_WILDCARD, AclOperation, AclPattern, AclPermission, AclResource, readersOf } from "../../metadata/acls.ts";
+import { isInternalTopic } from "../../metadata/coordinator-types.ts";
 import { ConfigResource, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
 import { imageFromSnapshot, snapshotRecords } from "../../metadata/snapshot.ts";
 import { isTieredTopic } from "../../metadata/tiered-topics.ts";
@@ -25,16 +29,20 @@ export interface StoredTopics {
   readonly updated: readonly string[];
   /** Names of the forgotten topics that cannot return, because another topic has their name. */
   readonly blocked: readonly string[];
+  /** Names of the added topics that are denied to all users, because the survivor lacks their ACLs. */
+  readonly closed: readonly string[];
 }
 
 /**
  * Completes a survivor's topics from the store. An image that is later than the survivor's decides all of its topics.
  * One from before an earlier rebuild only returns the topics that still have remote records, or their configs if they
  * were tiered then. Users and ACLs are never taken, so that the right to write to the store grants none in the cluster.
+ * Instead, an added topic that would have new readers is closed.
  */
 export function withStoredTopics(survivor: NodeContents, stored: StoredMetadata): StoredTopics {
   const own = survivor.metadata.image;
   const blocked = new Set<string>();
+  const closed = new Map<string, TopicImage>();
   let image = own;
   let { knownEpoch } = survivor;
   for (const saved of [stored.newest ?? [], stored.superseded].flat()) {
@@ -55,7 +63,10 @@ export function withStoredTopics(survivor: NodeContents, stored: StoredMetadata)
       );
       if (untiered.length > 0) image = withConfigs(image, saved, untiered);
     }
+    for (const topic of topics)
+      if (image.topics.byId.has(topic.id) && gainsReaders(topic, saved, own)) closed.set(topic.id, topic);
   }
+  if (closed.size > 0) image = withDenials(image, [...closed.values()]);
   const changed = [...image.topics.byId.values()].filter(({ id }) => settingsOf(image, id) !== settingsOf(own, id));
   const names = (isKnown: boolean): string[] =>
     changed.flatMap(({ id, name }) => (own.topics.byId.has(id) === isKnown ? name : [])).sort();
@@ -64,7 +75,32 @@ export function withStoredTopics(survivor: NodeContents, stored: StoredMetadata)
     added: names(false),
     updated: names(true),
     blocked: [...blocked].sort(),
+    closed: [...closed.values()].map(({ name }) => name).sort(),
   };
+}
+
+/** Returns whether the survivor lacks a topic, and would let a client read it that the saved ACLs did not. */
+function gainsReaders({ id, name }: TopicImage, saved: MetadataImage, own: MetadataImage): boolean {
+  const { authorizer = null, superUsers = [] } = savedAccessRules(saved) ?? {};
+  if (own.topics.byId.has(id) || authorizer === "none" || isInternalTopic(name) || name === REMOTE_METADATA_TOPIC)
+    return false;
+  const [before, after] = [saved, own].map(({ acls }) => readersOf(name, acls.values(), authorizer !== "closed"));
+  return findNewReader(before, after, superUsers) !== null;
+}
+
+/** Returns `image` with an ACL for each topic that denies Read to all users. It has the topic's id. */
+function withDenials(image: MetadataImage, topics: readonly TopicImage[]): MetadataImage {
+  const denials = topics.map(({ id, name }): MetadataRecord => {
+    const resource = { resourceType: AclResource.topic, resourceName: name, patternType: AclPattern.literal };
+    const entry = {
+      principal: EVERY_USER,
+      host: ACL_WILDCARD,
+      operation: AclOperation.read,
+      permissionType: AclPermission.deny,
+    };
+    return { kind: "AccessControlEntryRecord", version: 0, value: { id, ...resource, ...entry } };
+  });
+  return imageFromSnapshot([...snapshotRecords(image), ...denials], image.offset, image.epoch);
 }
 
 /** Clusters can be formatted with the same id, but their topics and directories have random ones. */

@@ -146,9 +146,9 @@ const FILES = {
     place: "directory",
     shape: "constant",
     exists: "sometimes",
-    holds: "the listeners and the number of ACLs of a restored node's source, until the node has been ready",
+    holds: "the listeners and the access rules of a restored node's source, until the node has been ready",
     absent: "normal",
-    damaged: "as if absent, with a warning",
+    damaged: "the start is refused without `holdfast.allow.weaker.access`",
   },
   unseeded: {
     name: "holdfast.unseeded",

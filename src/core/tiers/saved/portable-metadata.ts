@@ -1,19 +1,33 @@
 import { isBackupReport } from "../../base/backup-time.ts";
 import { isSecret } from "../../config/problems.ts";
+import { type AccessRules, accessRulesRecord } from "../../metadata/access/access-rules.ts";
 import { ConfigResource, type MetadataImage } from "../../metadata/image.ts";
 import { snapshotRecords } from "../../metadata/snapshot.ts";
+import { isNoteOf } from "../../metadata/undo-notes.ts";
 import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.ts";
 import { buildBatch, type RecordInput } from "../../protocol/records/builder.ts";
 import type { RecordCodecs } from "./format.ts";
 
-/** Encodes the metadata as one batch, without delegation tokens, the brokers' secrets and the last backup's time. */
-export function encodePortableMetadata(image: MetadataImage, codecs: RecordCodecs, showsUsers: boolean): Uint8Array {
-  return portableBatch([...portableRecords(image, showsUsers)], codecs);
+/** What saved metadata contains besides the image's topics, configs and ACLs. */
+export interface PortableOptions {
+  readonly showsUsers: boolean;
+  /** Absent if the image is itself saved metadata, or if the rules are unknown. */
+  readonly rules?: AccessRules | undefined;
 }
 
-export function* portableRecords(image: MetadataImage, showsUsers: boolean): Iterable<RecordInput> {
+/** Encodes the metadata as one batch, without delegation tokens, the brokers' secrets and the last backup's time. */
+export function encodePortableMetadata(
+  image: MetadataImage,
+  codecs: RecordCodecs,
+  options: PortableOptions,
+): Uint8Array {
+  return portableBatch([...portableRecords(image, options)], codecs);
+}
+
+export function* portableRecords(image: MetadataImage, { showsUsers, rules }: PortableOptions): Iterable<RecordInput> {
   for (const record of snapshotRecords(image))
     if (isPortable(record, showsUsers)) yield { key: null, value: encodeMetadataRecord(record) };
+  if (rules !== undefined) yield { key: null, value: encodeMetadataRecord(accessRulesRecord(rules)) };
 }
 
 export function portableBatch(records: readonly RecordInput[], codecs: RecordCodecs): Uint8Array {
@@ -21,6 +35,8 @@ export function portableBatch(records: readonly RecordInput[], codecs: RecordCod
 }
 
 function isPortable({ kind, value }: MetadataRecord, showsUsers: boolean): boolean {
+  // The history of the ACLs can be larger than they are, and only the undo needs it.
+  if (kind === "ConfigRecord" && isNoteOf("acls", value)) return false;
   if (kind === "ConfigRecord")
     return value.resourceType !== ConfigResource.broker || !(isSecret(value.name) || isBackupReport(value.name));
   return kind === "UserScramCredentialRecord" ? showsUsers : kind !== "DelegationTokenRecord";

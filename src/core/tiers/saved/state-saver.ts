@@ -1,4 +1,5 @@
 import { attempt, type Task } from "../../base/tasks.ts";
+import { accessRulesOf } from "../../metadata/access/access-rules.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import type { Work } from "../../ports/index.ts";
 import { MAX_BATCH_BYTES } from "../../raft/raft-log.ts";
@@ -125,7 +126,8 @@ export class StateSaver {
       metadata.version !== newest ||
       IMAGE_PARTS.some((at) => metadata?.image[at] !== image[at])
     ) {
-      const batches = encodePortableMetadata(image, context.ports, true);
+      const rules = accessRulesOf(context.host.configs.config);
+      const batches = encodePortableMetadata(image, context.ports, { showsUsers: true, rules });
       if (batches.length > MAX_BATCH_BYTES)
         throw new TierError(`the metadata has ${batches.length} bytes, but a recovery can write ${MAX_BATCH_BYTES}`);
       const version = yield* writer.save(METADATA_FOLDER, { leaderEpoch: 0, start: 0, end: 0, epochs: [], batches });
