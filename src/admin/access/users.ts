@@ -105,7 +105,7 @@ async function otherPasswordNotes(admin: Admin, user: string): Promise<string[]>
     );
   if (seeded.has(digestOf(user)))
     notes.push(
-      `User ${user} comes from a seed, which sets its own password again at each start. Change it there too; in the Helm chart, that is the Secret of auth.users.`,
+      `User ${user} comes from a seed, whose password no longer applies. A new password in the seed replaces this one.`,
     );
   return notes;
 }
@@ -116,8 +116,11 @@ export async function deleteUser(admin: Admin, user: string): Promise<void> {
   const configs = await plainConfigsOf(admin, user);
   if (found !== undefined) {
     const link = await admin.anyWithController();
-    // A request may change each user only once, so each mechanism needs its own request.
-    for (const { mechanism } of found.mechanisms) await deletePassword(link, user, mechanism);
+    // A request may change each user only once, so each mechanism needs its own request. This client's mechanism comes
+    // last, because it loses its connection if it deletes itself.
+    const rank = (name: string): number => Number(name === admin.runtime.sasl?.mechanism);
+    const mechanisms = found.mechanisms.map(({ mechanism }) => mechanism).sort((a, b) => rank(a) - rank(b));
+    for (const mechanism of mechanisms) await deletePassword(link, user, mechanism);
   }
   if (configs.length > 0)
     throw new Failure(

@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.ts";
+import { equalBytes } from "../base/bytes.ts";
 import type { Uuid } from "../base/uuid.ts";
 import type { MetadataRecord } from "../protocol/metadata-records.ts";
 import { NewerReleaseError } from "../protocol/protocol-error.ts";
@@ -25,6 +26,10 @@ export class MetadataDelta {
   /** Keys of the quotas and SCRAM credentials that records have changed. A snapshot's changes are not listed. */
   readonly quotasChanged = new Set<string>();
   readonly credentialsChanged = new Set<string>();
+  /** Keys of the SCRAM credentials that were deleted, even if they exist again. */
+  readonly credentialsRevoked = new Set<string>();
+  /** Ids of the delegation tokens that were removed, or that now expire earlier. */
+  readonly tokensRevoked = new Set<string>();
 
   private readonly configEdits = new Map<string, Map<string, string | null>>();
   private metadataVersion: number;
@@ -126,6 +131,7 @@ export class MetadataDelta {
         break;
       case "RemoveUserScramCredentialRecord":
         this.scram = this.scram.delete(`${record.value.mechanism}:${record.value.name}`);
+        this.credentialsRevoked.add(`${record.value.mechanism}:${record.value.name}`);
         this.credentialsChanged.add(`${record.value.mechanism}:${record.value.name}`);
         break;
       case "AccessControlEntryRecord":
@@ -137,10 +143,15 @@ export class MetadataDelta {
         this.aclsChanged.add(record.value.id);
         break;
       case "DelegationTokenRecord":
+        if (
+          record.value.expirationTimestamp < (this.delegationTokens.get(record.value.tokenId)?.expirationTimestamp ?? 0)
+        )
+          this.tokensRevoked.add(record.value.tokenId);
         this.delegationTokens = this.delegationTokens.set(record.value.tokenId, record.value);
         break;
       case "RemoveDelegationTokenRecord":
         this.delegationTokens = this.delegationTokens.delete(record.value.tokenId);
+        this.tokensRevoked.add(record.value.tokenId);
         break;
       case "NoOpRecord":
       case "ZkMigrationStateRecord":
@@ -168,6 +179,14 @@ export class MetadataDelta {
   replaceWholeParts(image: MetadataImage): void {
     this.nextProducerId = image.producerIds.nextProducerId;
     this.clientQuotas = image.clientQuotas;
+    // A snapshot does not show whether a user with another password was deleted in between.
+    for (const key of this.scram.keys()) {
+      const [before, after] = [this.scram.get(key), image.scram.get(key)];
+      if (!before || !after || !equalBytes(before.storedKey, after.storedKey)) this.credentialsRevoked.add(key);
+    }
+    for (const { tokenId, expirationTimestamp } of this.delegationTokens.values())
+      if ((image.delegationTokens.get(tokenId)?.expirationTimestamp ?? 0) < expirationTimestamp)
+        this.tokensRevoked.add(tokenId);
     this.scram = image.scram;
     this.delegationTokens = image.delegationTokens;
     // An ACL never changes, so it is enough to compare ids.

@@ -1,4 +1,7 @@
+import type { MetadataDelta } from "../metadata/delta.ts";
 import type { KafkaPrincipal } from "./principal.ts";
+
+export type Revocations = Pick<MetadataDelta, "credentialsRevoked" | "tokensRevoked">;
 
 /**
  * Authentication state of one connection: the client's principal, and the APIs that it may use now.
@@ -25,6 +28,8 @@ export interface Authentication {
   prepare?(token: Uint8Array, done: () => void): void;
   /** Handles the client's next token in the SASL exchange. */
   authenticate(token: Uint8Array, nowMs: number): AuthenticateResult;
+  /** Ends the login if it rests on one of these credentials, and returns whether it did. No API is allowed afterwards. */
+  revoke?(revocations: Revocations): boolean;
 }
 
 export interface HandshakeResult {

@@ -1,6 +1,6 @@
 import { ListenerValues } from "../config/listener-values.ts";
 import type { ListenerConfig, NodeConfig } from "../config/node-config.ts";
-import { listenerMechanisms, usesSasl } from "../config/security/login-settings.ts";
+import { listenerMechanisms, peerLogin, usesSasl } from "../config/security/login-settings.ts";
 import type { SaslHost } from "../config/security/mechanisms/mechanism.ts";
 import { PrincipalMapping } from "../config/security/principal-mapping.ts";
 import type { MetadataImage } from "../metadata/image.ts";
@@ -63,9 +63,11 @@ function offeredMechanisms(listener: string, ports: Ports, config: NodeConfig, u
     tokens: users.tokenSecrets,
     saltKey: () => deriveSaltKey(users.image, ports),
   };
+  const isBetweenNodes = [config.interBrokerListenerName, ...config.controllerListenerNames].includes(listener);
   return listenerMechanisms(config, listener).map((settings) => ({
     name: settings.mechanism.name,
     sessionMs: settings.values.number("connections.max.reauth.ms"),
+    nodeUser: isBetweenNodes ? peerLogin(config, listener, settings.mechanism)?.options.get("username") : undefined,
     start: settings.mechanism.serverFactory(settings, host),
   }));
 }

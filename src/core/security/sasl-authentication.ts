@@ -1,7 +1,7 @@
 import { Apis } from "../protocol/apis.ts";
 import { ErrorCode } from "../protocol/errors.ts";
-import { SaslFailure, type SaslServer } from "../protocol/sasl/exchange.ts";
-import type { AuthenticateResult, Authentication, HandshakeResult } from "./authentication.ts";
+import { SaslFailure, type SaslServer, type StoredCredential } from "../protocol/sasl/exchange.ts";
+import type { AuthenticateResult, Authentication, HandshakeResult, Revocations } from "./authentication.ts";
 import { ANONYMOUS, type KafkaPrincipal, userPrincipal } from "./principal.ts";
 
 /** Timeout for authenticating on a new connection, in ms. */
@@ -15,6 +15,8 @@ export interface OfferedMechanism {
   readonly name: string;
   /** Maximum time until the client must reauthenticate, in ms; 0 if there is no limit. */
   readonly sessionMs: number;
+  /** The user as which the nodes log in to each other on this listener, if any. */
+  readonly nodeUser?: string | undefined;
   start(): SaslServer;
 }
 
@@ -36,6 +38,9 @@ export class SaslAuthentication implements Authentication {
   private sessionEndMs: number = Number.POSITIVE_INFINITY;
   private reauthenticatedMs: number = Number.NEGATIVE_INFINITY;
   private isPreparing = false;
+  /** The credential of the last completed login. */
+  private credential: StoredCredential | undefined;
+  private isRevoked = false;
 
   constructor(offered: readonly OfferedMechanism[], nowMs: number) {
     this.deadlineMs = nowMs + LOGIN_TIMEOUT_MS;
@@ -52,6 +57,7 @@ export class SaslAuthentication implements Authentication {
   }
 
   allows(apiKey: number, nowMs: number): boolean {
+    if (this.isRevoked) return false;
     if (this.exchange !== null) return apiKey === Apis.SaslAuthenticate.key && !this.isPreparing;
     if (apiKey === Apis.SaslHandshake.key) return true;
     return this.isComplete ? nowMs < this.sessionEndMs : apiKey === Apis.ApiVersions.key;
@@ -125,11 +131,23 @@ export class SaslAuthentication implements Authentication {
       const principal = userPrincipal(exchange.user, exchange.groups);
       this.principal = exchange.usesToken === true ? { ...principal, isTokenAuthenticated: true } : principal;
       this.isComplete = true;
+      this.credential = exchange.storedCredential;
       this.exchange = null;
       this.sessionEndMs = nowMs + lifetimeMs;
     }
     const outcome = { isLast, sessionMs, rejection: exchange.rejection ?? null, failure: null };
     return { errorCode: ErrorCode.NONE, errorMessage: null, token: response, ...outcome };
+  }
+
+  revoke({ credentialsRevoked, tokensRevoked }: Revocations): boolean {
+    // Without their connections to each other, the nodes could not create their own user again.
+    const isNode = this.isComplete && this.principal.name === this.mechanism?.nodeUser;
+    // An unfinished exchange has already looked its credential up.
+    this.isRevoked ||= [this.credential, this.exchange?.storedCredential].some(
+      (each) =>
+        each && (each.kind === "token" ? tokensRevoked.has(each.key) : !isNode && credentialsRevoked.has(each.key)),
+    );
+    return this.isRevoked;
   }
 }
 

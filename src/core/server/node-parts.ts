@@ -216,6 +216,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   loader.addPublisher(services.topicCreation);
   const scopes = nodeScopes(scope, broker, controllerService);
   const front = new ServerFront(scopes, HANDLERS);
+  loader.addPublisher(front);
   front.dispatcher.interceptor = options.interceptor ?? null;
   return {
     loader,

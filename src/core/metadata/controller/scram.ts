@@ -41,8 +41,24 @@ export function alterUserScramCredentials(
     errors.set(name, error ?? NO_ERROR);
     if (error === null) records.push(credentialRecord(scope, upsertion));
   }
+  const deleted = deletions.filter(({ name }) => errors.get(name) === NO_ERROR);
   const results = [...errors].map(([user, { code, message }]) => ({ user, errorCode: code, errorMessage: message }));
-  return { records, response: { results } };
+  return { records: [...records, ...tokenRemovals(scope, deleted)], response: { results } };
+}
+
+/** Removes the delegation tokens of users who lose their last credential, and those that they created for others. */
+function tokenRemovals(
+  { state }: HandlerScope,
+  deleted: AlterUserScramCredentialsRequest["deletions"],
+): MetadataRecord[] {
+  const last = deleted.filter(({ name, mechanism }) =>
+    SCRAM_MECHANISMS.every(({ id }) => id === mechanism || !state.scramCredentials.has(`${id}:${name}`)),
+  );
+  if (last.length === 0) return [];
+  const users = new Set(last.map(({ name }) => `User:${name}`));
+  return [...state.delegationTokens.values()]
+    .filter(({ owner, requester }) => users.has(owner) || users.has(requester))
+    .map(({ tokenId }) => ({ kind: "RemoveDelegationTokenRecord", version: 0, value: { tokenId } }));
 }
 
 function commonError(

@@ -1,3 +1,9 @@
+/** A credential in the metadata: a SCRAM user's, as `MECHANISM-ID:USER`, or a delegation token, by its id. */
+export interface StoredCredential {
+  readonly kind: "user" | "token";
+  readonly key: string;
+}
+
 /** The server side of one SASL exchange. */
 export interface SaslServer {
   /** Name of the authenticated user; null until the exchange is complete. */
@@ -10,6 +16,8 @@ export interface SaslServer {
   readonly expiresInMs?: number;
   /** Whether the client logs in with a delegation token of `user`. */
   readonly usesToken?: boolean;
+  /** The credential that the client has named; absent if it has named none that the metadata can revoke. */
+  readonly storedCredential?: StoredCredential | undefined;
   /**
    * Reason why the login has failed, if the mechanism first tells the client in a regular response;
    * null or absent otherwise. It is logged, but not sent.

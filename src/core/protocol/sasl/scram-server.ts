@@ -2,7 +2,7 @@ import { fromBase64, toBase64 } from "../../base/base64.ts";
 import type { Ports } from "../../ports/index.ts";
 import { readText, textBytes } from "../text.ts";
 import { constantTimeEquals } from "./constant-time.ts";
-import { SaslFailure, type SaslServer } from "./exchange.ts";
+import { SaslFailure, type SaslServer, type StoredCredential } from "./exchange.ts";
 import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "./scram-mechanisms.ts";
 
 export interface ScramCredential extends ScramKeys {
@@ -43,6 +43,7 @@ export class ScramServer implements SaslServer {
   user: string | null = null;
   expiresInMs: number = Number.POSITIVE_INFINITY;
   usesToken = false;
+  storedCredential: StoredCredential | undefined;
   private readonly mechanism: ScramMechanism;
   private readonly ports: Pick<Ports, "secrets" | "random">;
   private readonly find: FindCredential;
@@ -106,6 +107,9 @@ export class ScramServer implements SaslServer {
     if (authorizationId !== "") this.channelBinding = toBase64(textBytes(`n,a=${authorizationId},`));
     this.usesToken = TOKEN_EXTENSION.test(bare);
     if (!this.usesToken) this.credential = this.find(this.mechanism, user);
+    this.storedCredential = this.usesToken
+      ? { kind: "token", key: user }
+      : { kind: "user", key: `${this.mechanism.id}:${user}` };
     this.clientNonce = clientNonce;
     this.nonce = `${clientNonce}${this.newNonce()}`;
     // An unknown user gets a stable salt too, so that the response does not reveal which users

@@ -359,6 +359,7 @@ export class FrontBench {
       services: this.services,
     } as unknown as BrokerScope & ControllerScope;
     this.front = new ServerFront({ server: scope, broker: scope, controller: scope }, handlers);
+    cluster.loader.addPublisher(this.front);
     const observer = { onListening: () => undefined, onListenFailed: () => assert(false, "listening failed") };
     for (const kind of ["broker", "controller"] as const) {
       this.front.listen(kind, observer);

@@ -46,6 +46,8 @@ const MAX_OUTPUT_BYTES = 1024 * 1024;
 /** Maximum size of a request that is decoded although its client has not logged in, in bytes. */
 const MAX_EARLY_REQUEST_BYTES = 4096;
 
+const REVOKED = "its user or delegation token was revoked";
+
 const NO_RESPONSE: readonly Uint8Array[] = [];
 
 /**
@@ -93,6 +95,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private isAdvancing = false;
   private isAdvanceDue = false;
   private isPaused = false;
+  private closesAfterResponse = false;
   /** Whether the next request waits in `front.held`. */
   private isHeld = false;
   private readonly unsent: UnsentResponses;
@@ -162,6 +165,13 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     if (!this.authentication.isComplete) return;
     this.caller = { ...this.caller, principal: this.authentication.principal };
     this.reader.maxBytes = this.front.maxRequestBytes;
+  }
+
+  /** Closes the connection, because its login has been revoked. A user who deletes itself still gets the response. */
+  onRevoked(): void {
+    const isDeleting = this.inFlight.length === 1 && this.inFlight[0].api.key === Apis.AlterUserScramCredentials.key;
+    if (isDeleting) this.closesAfterResponse = true;
+    else if (this.isOpen) this.reject(REVOKED);
   }
 
   sendToken(token: Uint8Array): void {
@@ -268,7 +278,8 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
       responses.shift();
     } while (inFlight.length > 0 && responses[0] !== null);
     this.lastActiveMs = now;
-    if (!this.isAdvancing) this.scheduleAdvance();
+    if (this.closesAfterResponse) this.reject(REVOKED);
+    else if (!this.isAdvancing) this.scheduleAdvance();
   }
 
   private send(request: Request, chunks: readonly Uint8Array[], now: number): void {

@@ -1,7 +1,9 @@
 import { javaAddress, plainAddress } from "../../base/network-address.ts";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.ts";
+import type { MetadataDelta } from "../../metadata/delta.ts";
 import { ConfigResource } from "../../metadata/image.ts";
 import { ImageConfigs } from "../../metadata/image-configs.ts";
+import type { MetadataPublisher } from "../../metadata/loader.ts";
 import type { Clock, Connection, Handshake, Loop, Ports, Timer, Timers, TimerTask } from "../../ports/index.ts";
 import type { ListenerKind } from "../../protocol/apis.ts";
 import { createAuthenticator } from "../../security/authenticators.ts";
@@ -37,7 +39,7 @@ const CREATION_RETRY_MS = 100;
 const START_GRACE_MS = 250;
 
 /** A node's network layer: its listeners, their connections and the request dispatcher. */
-export class ServerFront implements ConnectionFront, TimerTask {
+export class ServerFront implements ConnectionFront, MetadataPublisher, TimerTask {
   readonly metrics: ServerMetrics;
   readonly bufferedResponses: BufferedResponses;
   readonly memory: RequestMemory;
@@ -188,6 +190,13 @@ export class ServerFront implements ConnectionFront, TimerTask {
   destroy(): void {
     this.close();
     for (const connection of [...this.connections, ...this.waiting]) connection.destroy();
+  }
+
+  /** Closes the connections of deleted users and of revoked delegation tokens. */
+  onMetadata(delta: MetadataDelta): void {
+    if (delta.credentialsRevoked.size + delta.tokensRevoked.size === 0) return;
+    for (const connection of [...this.connections])
+      if (connection.authentication.revoke?.(delta)) connection.onRevoked();
   }
 
   /** The limits by address do not apply to a controller's listener, because only the quorum can change them. */
