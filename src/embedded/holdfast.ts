@@ -15,7 +15,7 @@ import { checkBroker, type Fault, type FaultSpec } from "./faults.ts";
 import type { Hold, HoldSpec } from "./holds.ts";
 import { CLIENT_WARNING } from "./lifecycle/client-warnings.ts";
 import { requireRealTimers, requireRuntimeSupport } from "./lifecycle/runtime-checks.ts";
-import { loadOptions, loadSeed, startCluster } from "./lifecycle/start-cluster.ts";
+import { loadOptions, loadSeed, startCluster, withAccess } from "./lifecycle/start-cluster.ts";
 import { remindToStop } from "./lifecycle/stop-reminder.ts";
 import { type Login, type LoginOptions, requireIssuer, type TokenOptions } from "./logins.ts";
 import { Namespace } from "./namespace.ts";
@@ -132,8 +132,11 @@ export class Holdfast implements AsyncDisposable {
         for (const text of propertyWarnings(running.plan, resolved.properties)) warn(text);
       }
       await Promise.all(topics.map((topic) => cluster.#started.client.createInSync(topic, true, readyTimeoutMs)));
-      await seed?.applyTo(running, cluster.registryUrl, (text) => warn(text));
-      if (secure !== null) await cluster.#accounts.createUsersAndAcls(secure);
+      const keepsAccess = secure !== null && options.dataDir !== undefined;
+      await (keepsAccess ? await withAccess(seed, secure) : seed)?.applyTo(running, cluster.registryUrl, (text) =>
+        warn(text),
+      );
+      if (secure !== null && !keepsAccess) await cluster.#accounts.createUsersAndAcls(secure);
       for (const text of replaced?.warnings ?? []) warn(text);
       await compose?.setUp(running, cluster.registryUrl, (text) => warn(text));
       if (running.plan.ownLogin) for (const user of replaced?.users ?? []) await cluster.createUser(...user);

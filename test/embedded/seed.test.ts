@@ -12,7 +12,7 @@ import { awakeRuntime } from "../../src/cluster/awake-runtime.ts";
 import { RemoteAccess } from "../../src/embedded/remote-access.ts";
 import { applySeed } from "../../src/embedded/seed/apply-seed.ts";
 import { readSeedFile } from "../../src/embedded/seed/seed-file.ts";
-import { withoutDeleted } from "../../src/embedded/seed/seeded-access.ts";
+import { unappliedAccess } from "../../src/embedded/seed/seeded-access.ts";
 import { type ClusterOptions, Holdfast } from "../../src/index.ts";
 import { kafkaJsWith, topicsOf } from "../support/embedded-logins.ts";
 import { askRegistry, registerSchema } from "../support/registry-requests.ts";
@@ -119,7 +119,7 @@ test("a restart seeds new access, brings back none that was deleted, and names w
       "new",
     ]);
     const warnings: string[] = [];
-    await withoutDeleted(admin, await readSeedFile("Seed file", seedFile), (text) => warnings.push(text));
+    await unappliedAccess(admin, await readSeedFile("Seed file", seedFile), (text) => warnings.push(text));
     assert.match(
       warnings.join("\n"),
       /^User former was deleted.*\n.*deleted" was deleted.*\n.*dropped" is no longer in the seed.*$/,

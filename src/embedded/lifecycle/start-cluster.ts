@@ -2,6 +2,7 @@ import type { InProcessCluster } from "../../cluster/in-process/in-process-clust
 import type { LocalCluster } from "../../cluster/local-cluster.ts";
 import { withHoldfastErrors } from "../error.ts";
 import { type ClusterOptions, invalidValue, type ResolvedOptions, resolveOptions, withSnapshot } from "../options.ts";
+import type { ResolvedSecureOptions } from "../secure-options.ts";
 import type { ClusterSeed } from "../seed/cluster-seed.ts";
 
 export type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
@@ -22,6 +23,12 @@ export async function loadSeed(path: unknown, options: ResolvedOptions): Promise
   if (typeof path !== "string" || path === "") throw invalidValue("The option `seedFile`", path, "the path of a file");
   const { ClusterSeed } = await import("../seed/cluster-seed.ts");
   return withHoldfastErrors(() => ClusterSeed.load("Seed file", path, options));
+}
+
+/** Adds the users and ACLs of the option `secure` to a seed, so that a restart brings back none that was revoked. */
+export async function withAccess(seed: ClusterSeed | null, secure: ResolvedSecureOptions): Promise<ClusterSeed> {
+  const { ClusterSeed } = await import("../seed/cluster-seed.ts");
+  return (seed ?? ClusterSeed.of("The option `secure`", [], new Map())).with(secure);
 }
 
 export async function startCluster(

@@ -11,7 +11,7 @@ import { ClusterClient } from "../cluster-client.ts";
 import type { ClusterAccess } from "../lifecycle/cluster-access.ts";
 import type { Seed, SeedTopic } from "./seed-file.ts";
 import { registerSchemas } from "./seed-schemas.ts";
-import { recordSeeded, withoutDeleted } from "./seeded-access.ts";
+import { recordSeeded, unappliedAccess } from "./seeded-access.ts";
 
 /**
  * The producer id of all seeded records, far beyond those that controllers hand out. If several
@@ -30,8 +30,8 @@ export interface SeedTarget {
 }
 
 /**
- * Creates missing schemas, topics and ACLs, sets the users' passwords and the groups' configs, and writes the
- * records of topics that never had any. Applying a seed again adds nothing, not even a deleted user or ACL.
+ * Creates missing schemas, topics and ACLs, sets new passwords and the groups' configs, and writes the
+ * records of topics that never had any. Applying a seed again adds nothing, not even a deleted user, password or ACL.
  */
 export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
   const { topics, schemas, groups } = seed;
@@ -39,7 +39,7 @@ export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
   const client = new ClusterClient(access);
   const hasAccess = seed.users.size + seed.acls.length > 0;
   const { users, acls } = hasAccess
-    ? await client.retry((admin) => withoutDeleted(admin, seed, warn), timeoutMs)
+    ? await client.retry((admin) => unappliedAccess(admin, seed, warn), timeoutMs)
     : seed;
   for (const [name, password] of users) await client.retry(() => accessControl.createUser(name, password), timeoutMs);
   if (schemas.length > 0) await registerSchemas(schemas, requireRegistry(access));

@@ -49,6 +49,13 @@ export class ClusterSeed {
     return new ClusterSeed(label, { topics, users, acls: [], schemas: [], groups: [] }, DEFAULT_TIMEOUT_MS);
   }
 
+  /** Returns this seed with further users and ACLs. */
+  with({ users, acls }: Pick<Seed, "users" | "acls">): ClusterSeed {
+    const { label, seed, timeoutMs } = this;
+    const access = { users: new Map([...seed.users, ...users]), acls: [...seed.acls, ...acls] };
+    return new ClusterSeed(label, { ...seed, ...access }, timeoutMs);
+  }
+
   async applyTo(cluster: ReadyCluster, registryUrl: string, warn: (text: string) => void): Promise<void> {
     const { label, seed, timeoutMs } = this;
     const { plan } = cluster;

@@ -16,7 +16,8 @@ import { ErrorCode, errorMessage } from "../../protocol/errors.ts";
 import { elementSchema, type Input, type Value } from "../../protocol/schema.ts";
 import type { EncodedElements } from "../../protocol/wire.ts";
 import { API_RULES, type Rule } from "../../security/authorizer-rules.ts";
-import { authorize } from "../front/access.ts";
+import { SEEDED_ACCESS } from "../../security/configured-access.ts";
+import { authorize, isAuthorized } from "../front/access.ts";
 import { sharedHandler } from "../front/handler.ts";
 import type { Request } from "../front/request.ts";
 import type { ServerScope } from "../front/scope.ts";
@@ -118,6 +119,10 @@ class ConfigListing implements TimerTask {
     const { includeSynonyms, includeDocumentation } = this.request.body;
     const options = { keys, includeSynonyms, includeDocumentation, brokers: cluster.brokers.size };
     const description = describe(resource, options, this.scope, this.image);
+    // The digests allow guessing passwords offline, so they are only for those who may replace the passwords anyway.
+    const mayAlter = (): boolean => isAuthorized(this.request, this.scope, API_RULES.AlterUserScramCredentials.cluster, "");
+    if (resourceType === ConfigResource.broker && !mayAlter())
+      return { ...description, configs: description.configs.map(withoutDigests), resourceType, resourceName };
     if (!isTopic || description.errorCode !== ErrorCode.NONE) return { ...description, resourceType, resourceName };
     const encoded = encodeElements(CONFIG, this.request.version, description.configs);
     this.topicConfigs.set(key, encoded);
@@ -162,6 +167,11 @@ function describe(
       if (name === "") return failed(ErrorCode.INVALID_REQUEST, "Client metrics subscription name must not be empty");
       return successResult(describeClientMetrics(own, options));
   }
+}
+
+function withoutDigests(config: DescribedConfig): DescribedConfig {
+  const isSecret = config.name === SEEDED_ACCESS && config.value !== null;
+  return isSecret ? { ...config, value: null, isSensitive: true, synonyms: [] } : config;
 }
 
 function successResult(configs: readonly DescribedConfig[]): Description {
