@@ -8,6 +8,16 @@ const SUITES = "ssl.cipher.suites";
 const VERSIONS = ["TLSv1.2", "TLSv1.3"] as const;
 /** Versions that Java accepts in the list, but does not use. */
 const OUTDATED_VERSIONS = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
+/**
+ * The system's configuration may prefer slow curves. Since OpenSSL 3.5, a client sends keys for the groups with a star,
+ * so that a server without the post-quantum one needs no second round trip. Bun's and Deno's TLS lack that syntax.
+ */
+const KEY_EXCHANGES =
+  process.versions.openssl.localeCompare("3.5", "en", { numeric: true }) >= 0 &&
+  !process.versions.bun &&
+  !process.versions.deno
+    ? "*?X25519MLKEM768/*X25519:P-256:P-384:P-521"
+    : "X25519:P-256:P-384:P-521";
 
 /**
  * Converts Kafka's `ssl.…` configs to options for Node's TLS functions. Throws a TlsSettingError if
@@ -19,8 +29,7 @@ export function secureContextOptions(values: NamedValues): SecureContextOptions 
     ...trustOptions(values),
     ...cipherOptions(values),
     ...versionOptions(values),
-    // The system's configuration may prefer slow curves.
-    ecdhCurve: "X25519:P-256:P-384:P-521",
+    ecdhCurve: KEY_EXCHANGES,
     honorCipherOrder: true,
     secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
   };

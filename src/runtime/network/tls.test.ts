@@ -35,6 +35,27 @@ function pkcs12(name: keyof typeof KEY_STORES, password = "canary"): Record<stri
   return { "ssl.keystore.type": "PKCS12", "ssl.keystore.location": location, "ssl.keystore.password": password };
 }
 
+test("listeners and clients prefer the post-quantum key exchange, and still agree with peers that lack it", async () => {
+  const tls = contexts({ "ssl.keystore.location": store, "ssl.truststore.location": trusted });
+  const agreed = async (ofServer: object, ofClient: object): Promise<unknown> => {
+    await using listener = createServer({ ...tls.server("SSL"), ...ofServer }, (socket) => socket.end());
+    await once(listener.listen(0, "127.0.0.1"), "listening");
+    const socket = connectTls({
+      host: "127.0.0.1",
+      port: (listener.address() as AddressInfo).port,
+      ...ofClient,
+    }).resume();
+    await once(socket, "secureConnect");
+    return Object(socket.getEphemeralKeyInfo()).name;
+  };
+  const ca = authority.certificate;
+  assert.equal(await agreed({}, tls.client("SSL")), "X25519MLKEM768");
+  assert.equal(await agreed({}, { ca, ecdhCurve: "X25519MLKEM768" }), "X25519MLKEM768");
+  assert.equal(await agreed({}, { ca, ecdhCurve: "X25519" }), "X25519");
+  assert.equal(await agreed({}, { ca, maxVersion: "TLSv1.2" }), "X25519");
+  assert.equal(await agreed({ ecdhCurve: "P-256" }, tls.client("SSL")), "prime256v1");
+});
+
 test("the error for an unusable TLS setting includes the value unless it is secret", () => {
   const locked = createPrivateKey(server.key).export({
     type: "pkcs8",
