@@ -1,8 +1,9 @@
 // Runs one test file or command in its own process and temporary folder.
 import { spawn } from "node:child_process";
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync } from "node:fs";
-import { getPriority, setPriority, tmpdir } from "node:os";
+import { devNull, getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
+import { CLUSTER_VARIABLES } from "../src/admin/client/shell-cluster.ts";
 import { root } from "./build.mjs";
 import { startLimit, starvedMs } from "./hang-limit.mjs";
 import { isInterrupted, onInterruption } from "./interruption.mjs";
@@ -101,7 +102,12 @@ function testArguments({ files, isQuick, isBackground }, report) {
 function inheritedEnvironment() {
   // When a test runs jobs, NODE_TEST_CONTEXT would make them report to the outer test runner. A build
   // in this process sets NODE_ENV, with which npm would install no development dependencies.
-  const { NODE_TEST_CONTEXT: _, NODE_ENV: _mode, NODE_EXTRA_CA_CERTS: authorities, ...inherited } = process.env;
+  const { NODE_TEST_CONTEXT: _, NODE_ENV: _mode, NODE_EXTRA_CA_CERTS: authorities, ...others } = process.env;
+  // No test may read the user's clusters file, or reach the cluster of the user's shell.
+  const inherited = Object.fromEntries(
+    Object.entries(others).filter(([name]) => name !== "KAFKA_BROKERS" && !CLUSTER_VARIABLES.includes(name)),
+  );
+  inherited.HOLDFAST_CLUSTERS_FILE = devNull;
   // Extra CA certificates make Node several times slower to start, and the tests start thousands of
   // processes. `withRegistryAccess` restores the certificates for npm.
   return authorities ? { ...inherited, REGISTRY_CA_CERTS: authorities } : inherited;

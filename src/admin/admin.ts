@@ -10,6 +10,7 @@ import { type Address, BrokerLink, type ResponseOf } from "./client/broker-link.
 import type { ClientRuntime, ScheduledCall } from "./client/client-runtime.ts";
 import { unreachableFailure } from "./client/connection-advice.ts";
 import { newestMetadata } from "./client/metadata-views.ts";
+import { Patience } from "./client/patience.ts";
 import { THIS_PROCESS } from "./client/this-process.ts";
 import { errorFailure } from "./error-failure.ts";
 
@@ -66,7 +67,7 @@ export class Admin {
   private isClosed = false;
 
   /** Time limit for connecting and logging in, in ms. It grows if running brokers do not meet it. */
-  private connectTimeoutMs = RESPONSE_TIMEOUT_MS;
+  private connectTimeoutMs: number;
 
   /** Client id that appears in the brokers' logs and events; undefined for the default. */
   private readonly clientId: string | undefined;
@@ -94,8 +95,17 @@ export class Admin {
     this.bootstrap = bootstrap;
     this.clientId = clientId;
     this.retryLimitMs = retryLimitMs;
-    this.runtime = runtime;
     this.isKnownToRun = isKnownToRun;
+    const hasty = runtime.patience === undefined ? runtime : { ...runtime, patience: undefined };
+    const patience =
+      runtime.onWait &&
+      new Patience(
+        hasty,
+        { addresses: () => this.addressesToQuery(), open: (to, ms) => new BrokerLink(to, ms, clientId, hasty) },
+        runtime.onWait,
+      );
+    this.runtime = patience === undefined ? runtime : { ...runtime, patience };
+    this.connectTimeoutMs = Math.min(RESPONSE_TIMEOUT_MS, patience?.totalMs ?? RESPONSE_TIMEOUT_MS);
   }
 
   /**
@@ -230,6 +240,7 @@ export class Admin {
    */
   close(): void {
     this.isClosed = true;
+    this.runtime.patience?.close();
     for (const link of this.links.values()) link.close();
     this.links.clear();
   }
@@ -243,11 +254,15 @@ export class Admin {
   }
 
   private async retryWhileRunning<R>(query: () => Promise<R>): Promise<R> {
+    const patienceMs = (this.runtime.patience?.totalMs ?? 0) - RESPONSE_TIMEOUT_MS;
     for (const startMs = this.runtime.wallMs(); ; await this.runtime.pause(RETRY_PAUSE_MS)) {
       try {
         return await query();
       } catch (error) {
-        if (!(error instanceof NoResponseFailure) || !this.mayRetry(startMs)) throw error;
+        if (!(error instanceof NoResponseFailure)) throw error;
+        // A connection can time out before the client's patience ends. One that was refused is not tried again.
+        const isPatient = error.code === "TIMEOUT" && this.runtime.wallMs() < startMs + patienceMs;
+        if (!this.mayRetry(startMs) && (this.isClosed || !isPatient)) throw error;
         // On a starved machine, TLS and the login could otherwise time out in every attempt.
         this.connectTimeoutMs = Math.max(this.connectTimeoutMs, 2 * (this.runtime.wallMs() - startMs));
       }

@@ -20,6 +20,7 @@ before(async () => {
   // No running cluster is registered in this directory, so a valid command line fails later, with a
   // different message.
   process.env.XDG_RUNTIME_DIR = scratch;
+  process.env.XDG_CONFIG_HOME = scratch;
 });
 after(async () => {
   process.env = environment;

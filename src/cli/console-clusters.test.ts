@@ -34,12 +34,15 @@ test("clusters are listed in file order, each with its own properties", async ()
 for (const [line, message] of [
   ["", /clusters\.properties: the file contains no clusters\./],
   ["a.read.only=true", /a\.bootstrap\.servers is missing\./],
-  ["servers=a:9092", /servers does not begin with a cluster's name\./],
+  ["servers=a:9092", /line 1: it does not begin with a cluster's name\./],
   ["a.bootstrap.servers=a", /a\.bootstrap\.servers a: invalid broker address "a"\./],
   ["a.bootstrap.servers=a:1\na.read.only=yes", /a\.read\.only must be true or false, not "yes"\./],
-  ["a.bootstrap.servers=a:1\na.readOnly=true", /a\.readOnly is unknown\./],
+  ["a.bootstrap.servers=a:1\na.readOnly=true", /line 2: a\.readOnly is unknown\./],
+  ["a.bootstrap.servers=a:1\n\na.bootstrap.servers=b:1", /line 3: line 1 already sets a\.bootstrap\.servers\./],
+  ["a.bootstrap.servers=a:1\na.securty.protocol=SSL", /line 2, a: securty\.protocol looks like a security setting/],
+  ["a.bootstrap.servers=a:1\na.schema.registry.url=ops:secret@b:1", /address, not "…@b:1"\./],
   ["a.bootstrap.servers=a:1\na.connect.url=b:1", /a\.connect\.url must be an http or https address, not "b:1"\./],
-  ["a.bootstrap.servers=a:1\na.security.protocol=TLS", /, a: security\.protocol=TLS: it must be one of/],
+  ["a.bootstrap.servers=a:1\na.security.protocol=TLS", /, line 2, a: security\.protocol=TLS: it must be one of/],
 ] as const) {
   test(`${JSON.stringify(line)} is rejected with an error that names the file and the property`, async () => {
     await assert.rejects(read(line), message);

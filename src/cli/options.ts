@@ -3,6 +3,7 @@ import { parseBootstrapServers } from "../admin/client/addresses.ts";
 import { parseAssignment } from "../admin/topics/assignments.ts";
 import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
+import type { CommandRun } from "./command-run.ts";
 
 /** Returns the options that select a cluster. */
 export function clusterOptions(): Option[] {
@@ -11,9 +12,9 @@ export function clusterOptions(): Option[] {
       addresses("--bootstrap-server"),
     ),
     new Option(
-      "--cluster <id>",
-      "id of a cluster that `holdfast up` runs on this machine, or the start of its id",
-    ).argParser(parseClusterId),
+      "--cluster <name>",
+      "name of a cluster in your clusters file, or the start of the id of one that `holdfast up` runs (env: HOLDFAST_CLUSTER)",
+    ).argParser(parseClusterName),
     new Option("--command-config <file>", "client properties file with the settings for TLS and login")
       .env("HOLDFAST_COMMAND_CONFIG")
       .argParser(nonEmpty("--command-config", "HOLDFAST_COMMAND_CONFIG")),
@@ -24,6 +25,7 @@ export interface ClusterChoice {
   readonly bootstrapServer?: string;
   readonly cluster?: string;
   readonly commandConfig?: string;
+  readonly run?: CommandRun;
 }
 
 export function schemaRegistryOption(): Option {
@@ -181,11 +183,11 @@ export function assignment(option: string): (value: string) => string {
   };
 }
 
-function parseClusterId(value: string): string {
-  if (/^[A-Za-z0-9_-]{1,22}$/.test(value)) return value;
+function parseClusterName(value: string): string {
+  if (/^[\w-]+$/.test(value)) return value;
   throw new Failure(
-    `${formatOption("--cluster", value)}: invalid start of a cluster id.`,
-    'Use 1 to 22 letters, digits, "-" and "_".',
+    `${formatOption("--cluster", value)}: invalid name or id of a cluster.`,
+    'Use letters, digits, "-" and "_".',
     ExitCode.usage,
   );
 }

@@ -1,6 +1,7 @@
 import { Command, CommanderError, Help, type Option } from "commander";
 import { NewerReleaseError } from "../core/protocol/protocol-error.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
+import { describeRun } from "./command-run.ts";
 import { COMMANDS, MEANINGS, SECTIONS } from "./commands.ts";
 import { withCommandPrefix } from "./invocation.ts";
 
@@ -64,7 +65,11 @@ export async function programFor(words: readonly string[]): Promise<{ program: C
     .description(DESCRIPTION)
     .version("0.1.0")
     .addHelpText("after", EXAMPLES)
-    .enablePositionalOptions();
+    .enablePositionalOptions()
+    .hook("preAction", (_, command) => {
+      if (command.options.some(({ long }) => long === "--cluster"))
+        describeRun(command, commandPath(command).replace("holdfast ", ""));
+    });
   for (const [section, commands] of Object.entries(SECTIONS))
     for (const [name, [summary, load]] of Object.entries(commands))
       if (wanted.includes(name)) program.addCommand((await load()).define().summary(summary).helpGroup(`${section}:`));

@@ -5,9 +5,11 @@ import { ExitCode, Failure, NoResponseFailure } from "../runtime/failure.ts";
 import type { ClusterChoice } from "./options.ts";
 import { printable } from "./output/damage-text.ts";
 import { note } from "./output/output.ts";
-import { withAdmin } from "./with-admin.ts";
+import { connectToChosen } from "./which-cluster.ts";
 
 const RETRY_MS = 500;
+/** Least time that the cluster gets to respond, in ms. */
+const MIN_LIMIT_MS = 2_000;
 /** A starting broker rejects logins until it has the users, so a rejection is final only after this time, in ms. */
 const LOGIN_GRACE_MS = 15_000;
 
@@ -16,7 +18,7 @@ export async function waitUntilSafe(choice: ClusterChoice, seconds: number, allo
   const startMs = performance.now();
   const deadlineMs = startMs + seconds * 1000;
   for (let reported = ""; ; await pause(RETRY_MS)) {
-    const obstacles = await withAdmin(choice, (admin) => fetchStopObstacles(admin, allowsDowntime)).catch((error) => {
+    const obstacles = await fetchObstacles(choice, allowsDowntime, deadlineMs).catch((error) => {
       // The bootstrap server may be the node that is restarting.
       if (!(error instanceof NoResponseFailure)) throw error;
       if (error instanceof NotAcceptedFailure && performance.now() > startMs + LOGIN_GRACE_MS) throw error;
@@ -28,5 +30,18 @@ export async function waitUntilSafe(choice: ClusterChoice, seconds: number, allo
       throw new Failure(`It is not safe to stop a node after ${seconds} s. ${text}`, "", ExitCode.notReady);
     if (text !== reported) note(`Waiting: ${text}`);
     reported = text;
+  }
+}
+
+async function fetchObstacles(
+  choice: ClusterChoice,
+  allowsDowntime: boolean,
+  deadlineMs: number,
+): Promise<readonly string[]> {
+  const admin = await connectToChosen(choice, Math.max(Math.ceil(deadlineMs - performance.now()), MIN_LIMIT_MS));
+  try {
+    return await fetchStopObstacles(admin, allowsDowntime);
+  } finally {
+    admin.close();
   }
 }

@@ -1,28 +1,15 @@
 import type { Admin } from "../admin/admin.ts";
-import { parseBootstrapServers } from "../admin/client/addresses.ts";
-import type { Address } from "../admin/client/broker-link.ts";
+import type { ClientProperties } from "../admin/client/client-file.ts";
 import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import { TOTAL_MS } from "../admin/client/patience.ts";
+import { shareAddress } from "../admin/client/shell-cluster.ts";
 import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.ts";
-import { isLoopback } from "../core/base/network-address.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
+import { announceCluster } from "./cluster-notice.ts";
+import { belongTo, onlyCluster, ownsAddresses, type Selection, select, sharesBroker } from "./cluster-selection.ts";
 import type { ClusterChoice } from "./options.ts";
 import { note } from "./output/output.ts";
 import { throttleReporter } from "./output/throttle-notes.ts";
-
-/**
- * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS. If none is set
- * and only one cluster is running on this machine, returns its servers.
- */
-export async function chosenBootstrapServers(choice: ClusterChoice): Promise<string> {
-  if (choice.bootstrapServer !== undefined) return choice.bootstrapServer;
-  if (choice.cluster !== undefined) return (await chosenCluster(choice)).bootstrapServers;
-  const fromEnvironment = process.env.KAFKA_BROKERS;
-  if (fromEnvironment) {
-    parseBootstrapServers(fromEnvironment, "KAFKA_BROKERS");
-    return fromEnvironment;
-  }
-  return (await chosenCluster(choice)).bootstrapServers;
-}
 
 /**
  * The selected cluster's bootstrap servers, and a client runtime with credentials if its brokers
@@ -33,88 +20,106 @@ export interface ClusterAccess {
   readonly runtime: ClientRuntime | undefined;
   /** The cluster's record; undefined unless this user runs it on this machine. */
   readonly known: ClusterRecord | undefined;
+  readonly selection: Selection;
+}
+
+/** Returns the value of an option, unless it comes from a variable that belongs to another cluster. */
+export function ownOption<Choice extends ClusterChoice, Key extends keyof Choice & string>(
+  choice: Choice,
+  key: Key,
+  selection: Selection | undefined,
+): Choice[Key] | undefined {
+  return selection?.ownsVariables === false && choice.run?.variables[key] !== undefined ? undefined : choice[key];
 }
 
 /** The settings in each command's --command-config, which may be a pipe that can be read only once. */
-const runtimes = new WeakMap<ClusterChoice, ClientRuntime>();
+const files = new WeakMap<object, ClientProperties>();
+const runtimes = new WeakMap<ClientProperties, ClientRuntime>();
+
+/** Returns the settings in --command-config, if that option applies to the selected cluster. */
+export async function givenProperties(
+  choice: ClusterChoice,
+  selection: Selection | undefined,
+): Promise<ClientProperties | undefined> {
+  const path = ownOption(choice, "commandConfig", selection);
+  if (path === undefined) return undefined;
+  const { readClientProperties } = await import("../admin/client/client-file.ts");
+  return files.getOrInsertComputed(choice.run ?? choice, () => readClientProperties(path));
+}
 
 /**
- * Like `chosenBootstrapServers`, but adds the credentials and TLS settings from --command-config.
- * For a secured cluster started by `up` on this machine, these settings are found automatically.
+ * Returns the selected cluster with its login, which is that of --command-config or of the cluster's name. For a secured
+ * cluster started by `up` on this machine, it is found automatically.
  */
 export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess> {
-  const chosen = await chosenBootstrapServers(choice);
+  const selection = await select(choice);
+  const { bootstrapServers: chosen, named, source } = selection;
+  const file = await givenProperties(choice, selection);
+  if (file !== undefined) await requireOwnFile(choice, file, selection);
   const known = (await runningClusters()).find((each) => ownsAddresses(each, chosen));
+  const given = file ?? named?.properties;
   // The cluster's own login works only on its own ports, which stand in for a compose file's listener with a login.
   const isClientPort = known !== undefined && !ownsAddresses({ brokers: known.brokers }, chosen);
   const isPlain = known?.clientListeners?.some(
     ({ port, protocol }) => protocol === "PLAINTEXT" && chosen.endsWith(`:${port}`),
   );
-  const staysClient = isClientPort && (isPlain || (choice.commandConfig ?? choice.bootstrapServer) !== undefined);
+  const staysClient = isClientPort && (isPlain || given !== undefined || source === "--bootstrap-server");
   const bootstrapServers = isClientPort && !staysClient ? known.bootstrapServers : chosen;
-  const file = choice.commandConfig ?? (staysClient ? undefined : known?.clientProperties);
-  if (file === undefined) return { bootstrapServers, runtime: undefined, known };
-  const { runtimeFromFile } = await import("../admin/client/client-security.ts");
-  const runtime = runtimes.get(choice) ?? runtimeFromFile(file);
-  if (choice.commandConfig !== undefined) runtimes.set(choice, runtime);
-  return { bootstrapServers, runtime, known };
+  const ownFile = staysClient ? undefined : known?.clientProperties;
+  let runtime: ClientRuntime | undefined;
+  if (given !== undefined || ownFile !== undefined) {
+    const { runtimeFromFile, runtimeFromProperties } = await import("../admin/client/client-security.ts");
+    runtime = given && runtimes.getOrInsertComputed(given, runtimeFromProperties);
+    if (ownFile !== undefined && file === undefined && !given?.has("security.protocol"))
+      runtime = { ...runtimeFromFile(ownFile), timeouts: runtime?.timeouts };
+  }
+  await announceCluster(choice.run, selection);
+  return { bootstrapServers, runtime, known, selection };
 }
 
-type Brokers = Pick<ClusterRecord, "brokers" | "clientListeners">;
-
-/** Returns whether every address belongs to one of the cluster's brokers. */
-export function ownsAddresses(cluster: Brokers, bootstrapServers: string): boolean {
-  return parseBootstrapServers(bootstrapServers).every((address) => ownsAddress(cluster, address));
+/** Throws if a client's file names its own cluster, and the command would take its login to another without being told. */
+async function requireOwnFile(choice: ClusterChoice, file: ClientProperties, selection: Selection): Promise<void> {
+  const { bootstrapServers, source } = selection;
+  const own = file.get("bootstrap.servers");
+  const isPaired = source === "KAFKA_BROKERS" && choice.run?.variables.commandConfig !== undefined;
+  if (!own || source.startsWith("--") || isPaired) return;
+  if (shareAddress(own, bootstrapServers) || (await belongTo(bootstrapServers, own))) return;
+  throw new Failure(
+    `${file.locate("bootstrap.servers")}: the file is for ${own}, but the command would go to ${bootstrapServers}.`,
+    "Choose the cluster with --bootstrap-server or --cluster.",
+    ExitCode.usage,
+  );
 }
 
-/** Returns whether at least one address belongs to one of the cluster's brokers. */
-export function sharesBroker(cluster: Brokers, bootstrapServers: string): boolean {
-  return parseBootstrapServers(bootstrapServers).some((address) => ownsAddress(cluster, address));
-}
-
-/**
- * The port alone does not identify a broker, because clusters on other machines may use the same
- * port.
- */
-function ownsAddress({ brokers, clientListeners = [] }: Brokers, { host, port }: Address): boolean {
-  return isLoopback(host) && [...brokers, ...clientListeners].some((each) => each.port === port);
-}
-
-/** Connects to the chosen cluster. */
-export async function connectToChosen(choice: ClusterChoice): Promise<Admin> {
-  const [{ bootstrapServers, runtime }, { Admin }, { THIS_PROCESS }] = await Promise.all([
+/** Connects to the chosen cluster. `limitMs` shortens the wait for a cluster that does not respond. */
+export async function connectToChosen(choice: ClusterChoice, limitMs?: number): Promise<Admin> {
+  const [{ bootstrapServers, runtime, selection }, { Admin }, { THIS_PROCESS }] = await Promise.all([
     chosenAccess(choice),
     import("../admin/admin.ts"),
     import("../admin/client/this-process.ts"),
   ]);
-  return Admin.connect(bootstrapServers, undefined, undefined, {
+  const { timeouts } = runtime ?? THIS_PROCESS;
+  return Admin.connect(bootstrapServers, undefined, timeouts?.totalMs, {
     ...(runtime ?? THIS_PROCESS),
+    timeouts: {
+      ...timeouts,
+      ...(limitMs !== undefined && { totalMs: Math.min(limitMs, timeouts?.totalMs ?? TOTAL_MS) }),
+    },
+    isReadOnly: selection.named?.readOnly === true,
     onThrottle: throttleReporter(note),
+    onWait: (brokers, waitMs) =>
+      note(`No response yet from ${brokers.join()}. Waiting for up to ${Math.ceil(waitMs / 1000)} s.`),
   });
 }
 
-/**
- * Returns the cluster that the options select from among this user's running clusters on this
- * machine.
- */
+/** Returns the selected cluster, which must be one of those that this user runs on this machine. */
 export async function chosenCluster(choice: ClusterChoice): Promise<ClusterRecord> {
-  const running = await runningClusters();
-  const matching = running.filter((record) => {
-    if (choice.cluster !== undefined) return record.clusterId.startsWith(choice.cluster);
-    const wanted = choice.bootstrapServer ?? process.env.KAFKA_BROKERS;
-    return wanted ? sharesBroker(record, wanted) : record.isForCommand !== true;
-  });
-  if (matching.length === 1) return matching[0];
-  const list = running.map((record) => `  ${record.clusterId}  ${record.bootstrapServers}`).join("\n");
-  if (running.length === 0) {
-    throw new Failure(
-      "You have no running cluster on this machine.",
-      (choice.bootstrapServer ?? process.env.KAFKA_BROKERS)
-        ? "This command needs a cluster from `holdfast up` or `holdfast exec`. If a test started the cluster, call its methods instead."
-        : "Start one with `holdfast up`, or choose one with --bootstrap-server or KAFKA_BROKERS.",
-      ExitCode.usage,
-    ).withCode("NO_CLUSTER");
-  }
-  const problem = matching.length === 0 ? "No running cluster matches" : "Several clusters are running";
-  throw new Failure(`${problem}:\n${list}`, "Choose one with --cluster ID or --bootstrap-server.", ExitCode.usage);
+  const selection = await select(choice);
+  const advice =
+    "This command needs a cluster from `holdfast up` or `holdfast exec`. If a test started the cluster, call its methods instead.";
+  const record =
+    selection.local ??
+    onlyCluster(await runningClusters(), (each) => sharesBroker(each, selection.bootstrapServers), advice);
+  await announceCluster(choice.run, selection);
+  return record;
 }

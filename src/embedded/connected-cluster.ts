@@ -1,4 +1,5 @@
 import type { ClientRuntime } from "../admin/client/client-runtime.ts";
+import { areAmong } from "../admin/client/shell-cluster.ts";
 import { coordinatorOf } from "../admin/groups/groups.ts";
 import { registryUrlFromEnvironment } from "../admin/registry/own-registry.ts";
 import type { Explanation } from "../admin/reports.ts";
@@ -23,7 +24,7 @@ export interface ConnectOptions {
   readonly bootstrapServers?: string;
   /**
    * Path of a Kafka client properties file with TLS and login settings. Default: the environment
-   * variable `HOLDFAST_COMMAND_CONFIG`.
+   * variable `HOLDFAST_COMMAND_CONFIG`, unless `KAFKA_BROKERS` names other brokers.
    */
   readonly commandConfig?: string;
   /**
@@ -132,7 +133,7 @@ export async function connect(options: string | ConnectOptions): Promise<Connect
   if (typeof registry !== "string")
     throw invalidValue("The option `registryUrl`", registry, "an http or https address");
   return withHoldfastErrors(async () => {
-    const runtime = awakeRuntime(await runtimeFor(commandConfig));
+    const runtime = awakeRuntime(await runtimeFor(bootstrapServers, commandConfig));
     return new ConnectedCluster(
       bootstrapServers,
       await RemoteAccess.open(bootstrapServers, runtime, registry),
@@ -145,11 +146,13 @@ export async function connect(options: string | ConnectOptions): Promise<Connect
  * Returns a client runtime configured from a client properties file, or undefined if no file is
  * given.
  */
-async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undefined> {
+async function runtimeFor(bootstrapServers: string, commandConfig: unknown): Promise<ClientRuntime | undefined> {
   if (commandConfig !== undefined && (typeof commandConfig !== "string" || commandConfig === "")) {
     throw invalidValue("The option `commandConfig`", commandConfig, "the path of a client properties file");
   }
-  const path = commandConfig ?? process.env[CONFIG_VARIABLE];
+  // The login in the environment belongs to the brokers in the environment.
+  const ownsLogin = areAmong(bootstrapServers, process.env[BROKERS_VARIABLE] || bootstrapServers);
+  const path = commandConfig ?? (ownsLogin ? process.env[CONFIG_VARIABLE] : undefined);
   if (!path) return undefined;
   const { runtimeFromFile } = await import("../admin/client/client-security.ts");
   return runtimeFromFile(path);

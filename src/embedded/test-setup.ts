@@ -1,3 +1,4 @@
+import { CLUSTER_VARIABLES } from "../admin/client/shell-cluster.ts";
 import { REGISTRY_VARIABLE } from "../admin/registry/own-registry.ts";
 import { HoldfastError } from "./error.ts";
 import { Holdfast } from "./holdfast.ts";
@@ -30,15 +31,15 @@ export async function startSharedCluster(options: ClusterOptions): Promise<() =>
     await cluster.stop();
     throw error;
   }
-  const brokersBefore = setVariable(BROKERS_VARIABLE, cluster.bootstrapServers);
-  // An inherited config file belongs to another cluster, so override the variable even if this
-  // cluster is not secured.
-  const configBefore = setVariable(CONFIG_VARIABLE, file?.path);
-  const registryBefore = setVariable(REGISTRY_VARIABLE, cluster.registryUrl);
+  const own: NodeJS.ProcessEnv = {
+    [BROKERS_VARIABLE]: cluster.bootstrapServers,
+    [CONFIG_VARIABLE]: file?.path,
+    [REGISTRY_VARIABLE]: cluster.registryUrl,
+  };
+  // Inherited values belong to another cluster, so they go even if this cluster has none of its own.
+  const before = [BROKERS_VARIABLE, ...CLUSTER_VARIABLES].map((name) => [name, setVariable(name, own[name])] as const);
   return async () => {
-    setVariable(REGISTRY_VARIABLE, registryBefore);
-    setVariable(BROKERS_VARIABLE, brokersBefore);
-    setVariable(CONFIG_VARIABLE, configBefore);
+    for (const [name, value] of before) setVariable(name, value);
     await Promise.all([cluster.stop(), file?.remove()]);
   };
 }

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Readable } from "node:stream";
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
 import { after, before, beforeEach, test } from "node:test";
 import { promisify } from "node:util";
 import { Admin } from "../../src/admin/admin.ts";
@@ -140,8 +140,9 @@ test("`consume --share` says that it waits for records that another member holds
   const ann = await joinWorkers();
   await ann.fetch();
   const { child, ended } = cli.start([...CONSUME.split(" "), "--bootstrap-server", cluster.bootstrapServers]);
-  const text = await Promise.race([once(child.stderr as Readable, "data"), ended.then(() => "It has exited.")]);
-  assert.match(String(text), /^Waiting for unfinished records/);
+  const lines = Readable.from(createInterface({ input: child.stderr as Readable }));
+  assert.ok(await lines.find((line) => line.startsWith("Waiting for unfinished records")));
+  child.stderr?.resume();
   await ann.acknowledge(0, [accept, accept, accept, release]);
   assert.equal((await ended).stdout, "d\n");
 });

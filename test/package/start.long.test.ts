@@ -165,7 +165,7 @@ test("commands see a broker's new state immediately after it is killed or restar
   assert.match(status.stdout, /^Broker 1 is not in the cluster \(killed\)\. There are no topics yet\.\n/);
   for (const next of ["heal all", "partition 1 2,3", "heal all", "slow-disk 1 --ms 1"]) {
     const { stderr, ended } = await runAgainst(program, `sh -c 'holdfast fault restart 1 && holdfast fault ${next}'`);
-    assert.equal(stderr, "", next);
+    assert.match(stderr, /^(Using cluster .*\n){2}$/, next);
     assert.equal(await ended, 0, next);
   }
   await stop(program);

@@ -31,15 +31,11 @@ export class CommandLine {
   }
 
   /** Runs a command to completion, within this process unless it needs its own (see `runMain`). */
-  run(
-    args: readonly string[],
-    input: string | Uint8Array = "",
-    environment: Record<string, string> = {},
-  ): Promise<Outcome> {
+  run(args: readonly string[], input: string | Uint8Array = "", environment: NodeJS.ProcessEnv = {}): Promise<Outcome> {
     return runMain(args, this.variables(environment), input);
   }
 
-  private variables(environment: Record<string, string>): Record<string, string> {
+  private variables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
     return { XDG_RUNTIME_DIR: this.scratch, HOLDFAST_ENGINE: engine, KAFKA_BROKERS: "", ...environment };
   }
 

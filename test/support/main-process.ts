@@ -1,15 +1,29 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { devNull } from "node:os";
 import { fileURLToPath } from "node:url";
 
 /** Path of the `holdfast` command, which runs the bundle that users get. */
 export const MAIN = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
+
+/** Keeps a command away from the user's named clusters, even under plain `node --test`. */
+export const NO_NAMED_CLUSTERS: NodeJS.ProcessEnv = { HOLDFAST_CLUSTERS_FILE: devNull, HOLDFAST_CLUSTER: undefined };
+
+const CLUSTER_NOTICE = /^(Using (the )?(cluster|schema registry)|No response yet from) .*\n/gm;
+
+/** Separates the lines about the cluster, which any command may print, from the rest of standard error. */
+export function splitStderr(text: string): Pick<Outcome, "stderr" | "notices"> {
+  return { stderr: text.replace(CLUSTER_NOTICE, ""), notices: text.match(CLUSTER_NOTICE)?.join("") ?? "" };
+}
 
 export interface Outcome {
   readonly code: number | null;
   readonly stdout: string;
   /** Standard output, as bytes. */
   readonly bytes: Uint8Array;
+  /** Standard error, without `notices`. */
   readonly stderr: string;
+  /** The lines of standard error that name the command's cluster, or say that the cluster is slow. */
+  readonly notices: string;
 }
 
 export interface Running {
@@ -31,7 +45,7 @@ export function startMain(
   input: string | Uint8Array = "",
 ): Running {
   const child = spawn(process.execPath, [MAIN, ...args], {
-    env: { ...process.env, NO_COLOR: "1", ...env },
+    env: { ...process.env, NO_COLOR: "1", ...NO_NAMED_CLUSTERS, ...env },
     stdio: "pipe",
   });
   let stdout = "";
@@ -50,7 +64,7 @@ export function startMain(
   child.stdin.on("error", () => undefined);
   child.stdin.end(input);
   const ended = new Promise<Outcome>((resolve) =>
-    child.once("close", (code) => resolve({ code, stdout, bytes: Buffer.concat(chunks), stderr })),
+    child.once("close", (code) => resolve({ code, stdout, bytes: Buffer.concat(chunks), ...splitStderr(stderr) })),
   );
   const lines = (count: number): Promise<string[]> =>
     new Promise((resolve, reject) => {

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { until } from "./cluster.ts";
+import { NO_NAMED_CLUSTERS } from "./main-process.ts";
 import { withRegistryAccess } from "./registry-access.ts";
 import { repositoryRoot } from "./repository.ts";
 
@@ -94,6 +95,7 @@ export class Program {
       env: {
         ...Object.fromEntries(inherited),
         PATH: `${join(folder, "node_modules", ".bin")}:${process.env.PATH}`,
+        ...NO_NAMED_CLUSTERS,
         NO_COLOR: "1",
         TMPDIR: join(this.scratch, "t"),
         XDG_RUNTIME_DIR: join(this.scratch, "r"),

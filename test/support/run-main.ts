@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
 import type { Command, Reply } from "./command-thread.ts";
-import { type Outcome, startMain } from "./main-process.ts";
+import { NO_NAMED_CLUSTERS, type Outcome, splitStderr, startMain } from "./main-process.ts";
 
 /**
  * Commands that are only clients of a cluster. The others start processes, lock directories or
@@ -31,7 +31,11 @@ export function runMain(
     return startMain(args, env, input).ended;
   // With these variables, the command would keep watching npm after it has finished.
   const withoutNpm = { npm_execpath: undefined, npm_lifecycle_event: undefined };
-  return runInThread({ args, env: { ...process.env, ...withoutNpm, NO_COLOR: "1", ...env }, input });
+  return runInThread({
+    args,
+    env: { ...process.env, ...withoutNpm, NO_COLOR: "1", ...NO_NAMED_CLUSTERS, ...env },
+    input,
+  });
 }
 
 export function runInThread(command: Command): Promise<Outcome> {
@@ -45,7 +49,7 @@ export function runInThread(command: Command): Promise<Outcome> {
       thread.off("error", reject).off("exit", onExit).unref();
       idle.push(thread);
       const bytes = Buffer.from(stdout);
-      resolve({ code, bytes, stdout: bytes.toString(), stderr: Buffer.from(stderr).toString() });
+      resolve({ code, bytes, stdout: bytes.toString(), ...splitStderr(Buffer.from(stderr).toString()) });
     });
     thread.postMessage(command);
   });

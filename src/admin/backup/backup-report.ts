@@ -37,6 +37,7 @@ export async function reportBackup(admin: Admin, report: BackupReport): Promise<
     ...(intervalMs > 0 ? [{ name: BACKUP_INTERVAL, value: String(intervalMs) }] : []),
   ];
   try {
+    if (admin.runtime.isReadOnly) throw new Failure("The cluster is read-only.");
     await alterConfigs(admin, { type: "broker", name: "" }, changes);
     return null;
   } catch (error) {

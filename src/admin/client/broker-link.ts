@@ -200,7 +200,10 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
 
   onSessionClosed(_session: Session<PendingRequest>, error: NetworkError | null): void {
     if (this.closeReason === null) this.endCode = error?.code ?? "closed";
-    this.fail(error?.message.trim() ?? "the connection was closed");
+    this.fail(
+      error?.message.trim() ?? "the connection was closed",
+      error?.code === "ETIMEDOUT" ? "TIMEOUT" : undefined,
+    );
   }
 
   /** Like `versionOf`, but throws an `UnsupportedFailure` if there is no common version. */
@@ -244,6 +247,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     this.awaitedCount++;
     return new Promise<ResponseOf<A>>((resolve, reject) => {
       let partialBytes = 0;
+      const isThrottled = (): boolean => this.throttle.remainingMs() > 0;
+      const watch = this.runtime.patience?.watch({ address: this.address, api, timeoutMs, isThrottled });
       const onTimeout = (): void => {
         // A response that is still arriving gets more time, because it may be large and the
         // connection slow.
@@ -253,8 +258,9 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
         // A retry would only make the queue longer.
         const isQueueMoving = this.respondedMs > sentMs && this.runtime.wallMs() - this.respondedMs < QUEUE_STEP_MS;
         const extraMs = isArriving ? timeoutMs : Math.max(throttledMs, isQueueMoving ? QUEUE_STEP_MS : 0);
-        if (extraMs > 0) timer = this.runtime.later(extraMs, onTimeout);
-        else this.timeOut(api, timeoutMs, reject);
+        const waitMs = extraMs || (watch?.extraMs() ?? 0);
+        if (waitMs > 0) timer = this.runtime.later(waitMs, onTimeout);
+        else this.timeOut(api, watch?.limitMs ?? timeoutMs, request.reject);
       };
       let timer = this.runtime.later(timeoutMs, onTimeout);
       const request: PendingRequest = {
@@ -262,10 +268,12 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
         version,
         resolve: (response) => {
           timer.cancel();
+          watch?.cancel();
           resolve(response as ResponseOf<A>);
         },
         reject: (error) => {
           timer.cancel();
+          watch?.cancel();
           reject(error);
         },
       };

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type JaasEntry, parseJaas } from "../../core/config/security/jaas.ts";
-import { inJavaForm, parseClientProperties } from "./client-properties.ts";
+import { parseClientProperties } from "./client-file.ts";
+import { inJavaForm } from "./client-properties.ts";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const FILES: Readonly<Record<string, string>> = {
@@ -9,12 +10,20 @@ const FILES: Readonly<Record<string, string>> = {
   "login.properties": "pw=secret",
   "ca.pem": "the authority",
   "client.key": "the key",
+  "certs/0a1b2c3d.0": "one authority",
+  "certs/0a1b2c3d.1": "another",
+  "certs/retired.pem": "not trusted",
+};
+const FOLDERS: Readonly<Record<string, string[]>> = {
+  certs: Object.keys(FILES).filter((path) => path.startsWith("certs/")),
+  unhashed: ["certs/retired.pem"],
 };
 
 function translate(text: string, environment: Record<string, string> = {}): Map<string, string> {
-  const given = parseClientProperties(`security.protocol=sasl_ssl\n${text}`);
+  const given = parseClientProperties(`security.protocol=sasl_ssl\n${text}`, "client.properties");
   const read = (path: string) => (path in FILES ? { text: FILES[path] } : { problem: "the file does not exist" });
-  return inJavaForm(given, { read, environment }, (message) => new Error(message));
+  const list = (path: string) => FOLDERS[path] ?? null;
+  return inJavaForm(given, { read, list, environment }, (message) => new Error(message));
 }
 
 test("a client's login may be in librdkafka's form, in a JAAS file or behind a config provider", () => {
@@ -40,6 +49,11 @@ test("librdkafka's certificate files are read", () => {
     ["the authority", "the key"],
   );
   assert.throws(() => translate("ssl.key.location=none.key"), /ssl.key.location=none.key: the file does not exist/);
+});
+
+test("a folder of authorities gives the certificates that OpenSSL would find in it", () => {
+  assert.equal(translate("ssl.ca.location=certs").get("ssl.truststore.certificates"), "one authority\nanother");
+  assert.throws(() => translate("ssl.ca.location=unhashed"), /ssl.ca.location=unhashed: .*openssl rehash/);
 });
 
 test("librdkafka's special values and literal backslashes keep their meaning", () => {

@@ -1,34 +1,15 @@
 import type { ConfigFiles } from "../../core/config/config-files.ts";
-import { parseProperties } from "../../core/config/properties.ts";
 import { resolveProviders } from "../../core/config/providers.ts";
 import { formatJaas, type JaasModule } from "../../core/config/security/jaas.ts";
 import { JaasFile } from "../../core/config/security/jaas-file.ts";
 import { findMechanism } from "../../core/config/security/mechanisms/registry.ts";
+import { LIBRDKAFKA_FILES, LIBRDKAFKA_NAMES } from "./librdkafka-names.ts";
 
 const JAAS = "sasl.jaas.config";
-/** librdkafka's names for settings that Java has too. */
-const LIBRDKAFKA_NAMES: Readonly<Record<string, string>> = {
-  "sasl.mechanisms": "sasl.mechanism",
-  "sasl.oauthbearer.client.id": "sasl.oauthbearer.client.credentials.client.id",
-  "sasl.oauthbearer.client.secret": "sasl.oauthbearer.client.credentials.client.secret",
-  "ssl.ca.pem": "ssl.truststore.certificates",
-  "ssl.key.pem": "ssl.keystore.key",
-  "ssl.certificate.pem": "ssl.keystore.certificate.chain",
-};
-const LIBRDKAFKA_FILES: Readonly<Record<string, string>> = {
-  "ssl.ca.location": "ssl.truststore.certificates",
-  "ssl.key.location": "ssl.keystore.key",
-  "ssl.certificate.location": "ssl.keystore.certificate.chain",
-};
 
-/** Parses a client's file. A backslash is an escape in Java's settings, but not in librdkafka's login and paths. */
-export function parseClientProperties(text: string): Map<string, string> {
-  const isLiteral = (name: string): boolean =>
-    name in LIBRDKAFKA_FILES ||
-    /^(sasl\.(username|password|oauthbearer\.client\.(id|secret))|https\.ca\.location)$/.test(name);
-  return new Map(
-    [...parseProperties(text)].map(([name, { value, rawValue = value }]) => [name, isLiteral(name) ? rawValue : value]),
-  );
+export interface ClientFiles extends ConfigFiles {
+  /** Returns the paths of a folder's files; null if `path` is not a folder. */
+  list(path: string): string[] | null;
 }
 
 /**
@@ -37,22 +18,22 @@ export function parseClientProperties(text: string): Map<string, string> {
  */
 export function inJavaForm(
   given: ReadonlyMap<string, string>,
-  files: ConfigFiles,
+  files: ClientFiles,
   invalid: (text: string) => Error,
 ): Map<string, string> {
   const resolved = resolveProviders(given, files, ({ name, reason }) => {
     throw invalid(`${name}: ${reason}.`);
   });
   const properties = new Map([...given, ...resolved]);
-  if (properties.get("enable.ssl.certificate.verification")?.trim() === "false")
+  if (/^\s*(false|f|0)\s*$/i.test(properties.get("enable.ssl.certificate.verification") ?? ""))
     throw invalid("enable.ssl.certificate.verification=false: it must be true; put the authority in ssl.ca.location.");
   // This value selects the system's authorities, which are the default.
   if (properties.get("ssl.ca.location")?.trim() === "probe" || properties.has("ssl.truststore.location"))
     properties.delete("ssl.ca.location");
   for (const [own, name] of Object.entries({ ...LIBRDKAFKA_NAMES, ...LIBRDKAFKA_FILES })) {
     const value = properties.get(own)?.trim();
-    if (value === undefined || properties.has(name)) continue;
-    const found = own in LIBRDKAFKA_FILES ? files.read(value) : { text: value };
+    if (!value || properties.has(name)) continue;
+    const found = own in LIBRDKAFKA_FILES ? readPem(own, value, files) : { text: value };
     if ("problem" in found) throw invalid(`${own}=${value}: ${found.problem}.`);
     properties.set(name, found.text);
   }
@@ -69,15 +50,25 @@ export function inJavaForm(
   }
   if (module === "oauthbearer" && properties.has("sasl.oauthbearer.token.endpoint.url")) {
     const line = jaasFileLine(files, module, invalid).line;
-    return properties.set(JAAS, line ?? formatJaas({ module, options: oauthOptions(properties) }));
+    return properties.set(JAAS, line ?? formatJaas({ module, options: oauthOptions(properties, files) }));
   }
   if (options.size > 0) return properties.set(JAAS, formatJaas({ module, options }));
   const { file, line } = jaasFileLine(files, module, invalid);
   if (line !== null) return properties.set(JAAS, line);
   const own = module === "oauthbearer" ? "sasl.oauthbearer.token.endpoint.url" : "sasl.username and sasl.password";
   throw invalid(
-    `${mechanism.name} needs ${JAAS}, or ${file === null ? own : `a KafkaClient section in ${file.origin}`}.`,
+    `sasl.mechanism=${mechanism.name} needs ${JAAS}, or ${file === null ? own : `a KafkaClient section in ${file.origin}`}.`,
   );
+}
+
+/** Reads one of librdkafka's files. Like OpenSSL, takes only the files with hashed names from a folder of authorities. */
+function readPem(setting: string, path: string, files: ClientFiles): ReturnType<ConfigFiles["read"]> {
+  const paths = setting.endsWith(".ca.location") ? files.list(path) : null;
+  if (paths === null) return files.read(path);
+  const found = paths.filter((each) => /[\\/][0-9a-f]{8}\.\d+$/.test(each)).map((each) => files.read(each));
+  const texts = found.flatMap((each) => ("text" in each ? each.text : []));
+  if (texts.length > 0) return { text: texts.join("\n") };
+  return { problem: "the folder has no certificate with a hashed name; name a file, or run `openssl rehash` on it" };
 }
 
 function jaasFileLine(
@@ -91,14 +82,16 @@ function jaasFileLine(
 }
 
 /** Returns the JAAS options that correspond to librdkafka's settings for OAuth. */
-function oauthOptions(properties: ReadonlyMap<string, string>): Map<string, string> {
+function oauthOptions(properties: ReadonlyMap<string, string>, files: ClientFiles): Map<string, string> {
   const options = new Map<string, string>();
   for (const pair of properties.get("sasl.oauthbearer.extensions")?.split(",") ?? []) {
     const [name, ...value] = pair.trim().split("=");
     if (name !== "") options.set(`extension_${name}`, value.join("="));
   }
   const [location, pem] = ["https.ca.location", "https.ca.pem"].map((name) => properties.get(name)?.trim());
-  if (pem) options.set("ssl.truststore.certificates", pem);
+  const ofFolder = location && files.list(location) ? readPem("https.ca.location", location, files) : {};
+  const certificates = pem || ("text" in ofFolder ? String(ofFolder.text) : "");
+  if (certificates) options.set("ssl.truststore.certificates", certificates);
   else if (location && location !== "probe") options.set("ssl.truststore.location", location);
   return options;
 }

@@ -1,5 +1,6 @@
 import type { Compression, Digest, Network } from "../../core/ports/index.ts";
 import type { DenialMemory } from "./denial-memory.ts";
+import type { Patience } from "./patience.ts";
 
 export interface RecordPorts {
   readonly digest: Digest;
@@ -44,6 +45,21 @@ export interface ClientRuntime {
   below(bound: number): number;
   /** Called when a request has to wait because the client exceeds a quota. */
   onThrottle?(throttling: Throttling): void;
+  /** Whether the user has asked that nothing is changed in the cluster. */
+  readonly isReadOnly?: boolean;
+  /** The timeouts in the client's file. They apply only with `onWait`. */
+  readonly timeouts?: ClientTimeouts | undefined;
+  /** Makes an `Admin` wait for a slow cluster (see `Patience`). Called when the client begins to wait for `brokers`. */
+  onWait?(brokers: readonly string[], limitMs: number): void;
+  /** Set by a patient `Admin` for its connections. */
+  readonly patience?: Patience | undefined;
+}
+
+export interface ClientTimeouts {
+  /** Time to wait for a broker that is running, in ms (`request.timeout.ms`). */
+  readonly requestMs?: number | undefined;
+  /** Time to wait while no broker responds, in ms (`default.api.timeout.ms`). */
+  readonly totalMs?: number | undefined;
 }
 
 /** A password, or a source of OAuth tokens that throws a `Failure` if it has none. */

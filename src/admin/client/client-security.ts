@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { brokerDefinitions } from "../../core/config/catalogue.ts";
 import { PropertyValues } from "../../core/config/file-config.ts";
-import { decodeProperties } from "../../core/config/file-text.ts";
 import type { NamedValues } from "../../core/config/listener-values.ts";
 import { parseJaas } from "../../core/config/security/jaas.ts";
 import type { SaslMechanism, SaslSettings } from "../../core/config/security/mechanisms/mechanism.ts";
@@ -13,7 +13,7 @@ import type { RetrievedToken, TokenRetriever, TokenSource } from "../../core/por
 import { TOOL_CLIENT_ID } from "../../core/protocol/messages/18-api-versions.ts";
 import { OAuthBearerClient } from "../../core/protocol/sasl/oauth-bearer.ts";
 import { LoginNetwork, type PeerSecurity } from "../../core/security/login/login-network.ts";
-import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { type Failure, messageOf } from "../../runtime/failure.ts";
 import { NodeNetwork } from "../../runtime/network/network.ts";
 import { TlsContexts } from "../../runtime/network/tls-contexts.ts";
 import { TlsSettingError } from "../../runtime/network/tls-setting-error.ts";
@@ -24,10 +24,12 @@ import { NodeSecrets } from "../../runtime/process/secrets.ts";
 import { NodeClock } from "../../runtime/time/clock.ts";
 import { NodeLoop } from "../../runtime/time/loop.ts";
 import { NodeTimers } from "../../runtime/time/timers.ts";
-import { inJavaForm, parseClientProperties } from "./client-properties.ts";
-import type { ClientRuntime, PersonalLogin } from "./client-runtime.ts";
+import { type ClientProperties, invalidSetting, readClientProperties } from "./client-file.ts";
+import { inJavaForm } from "./client-properties.ts";
+import type { ClientRuntime, ClientTimeouts, PersonalLogin } from "./client-runtime.ts";
 import { NotAcceptedFailure } from "./connection-advice.ts";
 import { THIS_PROCESS } from "./this-process.ts";
+import { MAX_TIMER_MS } from "./throttle.ts";
 
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -45,18 +47,13 @@ class ClientValues extends PropertyValues implements NamedValues {
  * Throws a usage `Failure` that names the file and the invalid setting.
  */
 export function runtimeFromFile(path: string): ClientRuntime {
-  return securedRuntime(readClientProperties(path), path);
+  return runtimeFromProperties(readClientProperties(path));
 }
 
-/** Throws a usage `Failure` if the file cannot be read. */
-export function readClientProperties(path: string): Map<string, string> {
-  let text: string;
-  try {
-    text = decodeProperties(readFileSync(path));
-  } catch (error) {
-    throw new Failure(`The client properties file ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
-  }
-  return parseClientProperties(text);
+/** Like `runtimeFromFile`, for the properties that a user has written. */
+export function runtimeFromProperties(properties: ClientProperties): ClientRuntime {
+  properties.checkSecurity();
+  return securedRuntime(properties, properties.locate());
 }
 
 /** Like `runtimeFromFile`, with properties that come from `source`. Logins carry the `clientId`. */
@@ -65,24 +62,36 @@ export function securedRuntime(
   source: string,
   clientId = TOOL_CLIENT_ID,
 ): ClientRuntime {
-  const invalidSetting = (text: string): Failure => new Failure(`${source}: ${text}`, "", ExitCode.usage);
-  const properties = inJavaForm(given, PROCESS_FILES, invalidSetting);
+  const invalid = (text: string): Failure => invalidSetting(given, source, text);
+  const properties = inJavaForm(given, { ...PROCESS_FILES, list: listFolder }, invalid);
   const protocol = properties.get("security.protocol")?.trim().toUpperCase() ?? PROTOCOLS[0];
   const id = PROTOCOLS.indexOf(protocol);
-  if (id < 0) throw invalidSetting(`security.protocol=${protocol}: it must be one of ${PROTOCOLS.join(", ")}.`);
-  if (id === 0) return THIS_PROCESS;
+  if (id < 0) throw invalid(`security.protocol=${firstWord(protocol)}: it must be one of ${PROTOCOLS.join(", ")}.`);
+  const milliseconds = (name: string): number | undefined => {
+    const value = properties.get(name)?.trim();
+    if (value === undefined) return undefined;
+    if (/^\d+$/.test(value) && Number(value) > 0 && Number(value) <= MAX_TIMER_MS) return Number(value);
+    throw invalid(`${name}=${firstWord(value)}: it must be a whole number of milliseconds from 1 to ${MAX_TIMER_MS}.`);
+  };
+  const timeouts: ClientTimeouts = {
+    requestMs: milliseconds("request.timeout.ms"),
+    totalMs: milliseconds("default.api.timeout.ms"),
+  };
+  const connectTimeoutMs = milliseconds("socket.connection.setup.timeout.ms");
+  if (id === 0 && connectTimeoutMs === undefined) return { ...THIS_PROCESS, timeouts };
   const usesTls = protocol.endsWith("SSL");
   let tls: TlsContexts | undefined;
   try {
     if (usesTls) tls = TlsContexts.ofClient(new ClientValues(properties));
   } catch (error) {
-    if (error instanceof TlsSettingError) throw invalidSetting(error.message);
+    if (error instanceof TlsSettingError) throw invalid(error.message);
     throw error;
   }
-  const login = protocol.startsWith("SASL") ? parseLogin(properties, invalidSetting) : null;
+  const login = protocol.startsWith("SASL") ? parseLogin(properties, invalid) : null;
   const clock = new NodeClock();
-  const settings = { connectTimeoutMs: CONNECT_TIMEOUT_MS, backlog: BACKLOG, tls };
+  const settings = { connectTimeoutMs: connectTimeoutMs ?? CONNECT_TIMEOUT_MS, backlog: BACKLOG, tls };
   const inner = new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), settings);
+  if (id === 0) return { ...THIS_PROCESS, network: inner, timeouts };
   const oauth = new NodeOAuth({ load: () => import("../../runtime/oauth/tokens.ts") });
   const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom(), oauth };
   const security = { tls: usesTls ? "client" : null, login, clientId };
@@ -101,11 +110,26 @@ export function securedRuntime(
   return {
     ...THIS_PROCESS,
     network,
+    timeouts,
     httpLogin,
     ...(login && { sasl: { mechanism: login.mechanism.name, withLogin: (person) => withLogin(login, person) } }),
     ...(tokens === null ? {} : { currentToken: () => currentToken(tokens, source) }),
     hasCredentials: login !== null || tls?.client("client").key !== undefined,
   };
+}
+
+function listFolder(path: string): string[] | null {
+  try {
+    return readdirSync(path).map((name) => join(path, name));
+  } catch {
+    // Reading it as a file reports the problem.
+    return null;
+  }
+}
+
+/** Shortens a value for a message, because a lost line break may have joined a password to it. */
+function firstWord(value: string): string {
+  return value.replace(/[\s,;].*/s, " …");
 }
 
 /** A password is never parsed as a property, where it could refer to a config provider. */
@@ -133,23 +157,23 @@ async function currentToken(tokens: TokenRetriever, source: string): Promise<str
   throw new NotAcceptedFailure(`This client has no token: ${result.problem}.`, advice);
 }
 
-function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): SaslSettings {
+function parseLogin(properties: ReadonlyMap<string, string>, invalid: (text: string) => Failure): SaslSettings {
   const wanted = properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
   const mechanism = findMechanism(wanted);
-  if (mechanism === null) throw invalidSetting(`sasl.mechanism=${wanted}: it must be one of ${MECHANISM_NAMES}.`);
+  if (mechanism === null) throw invalid(`sasl.mechanism=${firstWord(wanted)}: it must be one of ${MECHANISM_NAMES}.`);
   const name = "sasl.jaas.config";
   const entry = parseJaas(properties.get(name) ?? "");
-  if (typeof entry === "string") throw invalidSetting(`${name}: ${entry}.`);
+  if (typeof entry === "string") throw invalid(`${name}: ${entry}.`);
   if (!mechanism.loginOptions.every((option) => entry.options.has(option)))
-    throw invalidSetting(`${name}: it needs ${mechanism.loginOptions.join(" and ")}.`);
+    throw invalid(`${name}: it needs ${mechanism.loginOptions.join(" and ")}.`);
   for (const [setting, value] of mechanism === OAUTHBEARER ? properties : []) {
     const definition = setting.startsWith("sasl.") ? brokerDefinitions.get(setting) : undefined;
     const reason = definition === undefined ? null : parseValue(definition, value).reason;
-    if (reason !== null) throw invalidSetting(`${setting}: ${reason}.`);
+    if (reason !== null) throw invalid(`${setting}: ${reason}.`);
   }
   const encodesHeader = properties.get("sasl.oauthbearer.header.urlencode")?.trim().toLowerCase() === "true";
   const settings = { mechanism, options: entry.options, values: new ClientValues(properties), encodesHeader };
   const problem = mechanism.checkLogin?.(settings);
-  if (problem) throw invalidSetting(`${problem.name}: ${problem.reason}.`);
+  if (problem) throw invalid(`${problem.name}: ${problem.reason}.`);
   return settings;
 }

@@ -1,9 +1,10 @@
 import type { SecureContextOptions } from "node:tls";
 import { PropertyValues } from "../../core/config/file-config.ts";
 import type { NamedValues } from "../../core/config/listener-values.ts";
-import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Failure } from "../../runtime/failure.ts";
 import { TlsSettingError } from "../../runtime/network/tls-setting-error.ts";
 import { secureContextOptions } from "../../runtime/network/tls-settings.ts";
+import { invalidSetting } from "../client/client-file.ts";
 import { basicAuthorization } from "../client/service-address.ts";
 
 /** The addresses of a schema registry, and the credentials for it. */
@@ -57,7 +58,7 @@ export function registryAccess(
   properties: ReadonlyMap<string, string>,
   source: string,
 ): RegistryAccess {
-  const invalid = (text: string): Failure => new Failure(`${source}: ${text}`, "", ExitCode.usage);
+  const invalid = (text: string): Failure => invalidSetting(properties, source, text);
   const setting = (name: string) => (properties.get(PREFIX + name) ?? properties.get(name))?.trim() || undefined;
   const headers: Record<string, string> = {};
   const [userInfo, token] = [setting("basic.auth.user.info"), setting("bearer.auth.token")];

@@ -1,4 +1,5 @@
 import { exec } from "node:child_process";
+import { withoutShellCluster } from "../../admin/client/shell-cluster.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import type { Plan } from "../plan/plan.ts";
 
@@ -14,7 +15,7 @@ const ADVICE = { check: "It must succeed even before the program has stored anyt
 export function runShell(plan: Plan, option: "check" | "setup", variables: NodeJS.ProcessEnv = {}): Promise<string> {
   const { cwd, signal, nameOf } = plan;
   const command = plan[option] as string;
-  const env = { ...process.env, ...plan.env, ...variables };
+  const env = { ...withoutShellCluster(), ...plan.env, ...variables };
   for (const { variable, value } of plan.dependencies) if (variable !== null) env[variable] = value;
   const timeout = option === "setup" ? SETUP_TIMEOUT_MS : plan.patienceMs;
   return new Promise((resolve, reject) => {

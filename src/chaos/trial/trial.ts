@@ -1,4 +1,5 @@
 import { availableParallelism, loadavg } from "node:os";
+import { withoutShellCluster } from "../../admin/client/shell-cluster.ts";
 import { pause } from "../../admin/readiness.ts";
 import { Guardian } from "../../cluster/guardian.ts";
 import type { HoldRule } from "../../cluster/requests/request-tap.ts";
@@ -263,7 +264,12 @@ export class Trial {
     this.firstOutputMs = null;
     const program = await Program.start({
       ...{ command, cwd, guardian: this.guardian },
-      env: { ...process.env, ...env, ...this.surroundings.variables, HOLDFAST_INSTANCE: String(running.length + 1) },
+      env: {
+        ...withoutShellCluster(),
+        ...env,
+        ...this.surroundings.variables,
+        HOLDFAST_INSTANCE: String(running.length + 1),
+      },
       onLine: (line, isStandardOutput) => this.onLine(line, isStandardOutput),
     });
     this.source.onStarted?.(program);

@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
 import { consoleRegistry } from "../../admin/registry/own-registry.ts";
+import { COMMAND_CONFIG_PLACEHOLDER } from "../../console/command-line.ts";
 import type { NamedCluster } from "../../console/server/serve.ts";
 import { NoResponseFailure } from "../../runtime/failure.ts";
 import { type AccessOptions, accessOptions, consoleAccess } from "../launch/console-access.ts";
@@ -73,6 +74,7 @@ export function define(): Command {
       `
 Examples:
   holdfast console                                        for the cluster that runs on this machine
+  holdfast console --cluster production                   for a cluster in your clusters file
   holdfast console --bootstrap-server kafka-1:9092 --read-only
   holdfast console --bootstrap-server a:9092,b:9092 --http a:8080,b:8080    shows the brokers' events
   holdfast console --schema-registry http://localhost:8081    decodes Avro, Protobuf and JSON Schema
@@ -102,25 +104,39 @@ Examples:
 
 /** Returns the cluster selected by the options. Throws a `Failure` if the brokers reject the console. */
 async function singleCluster(options: ConsoleCommandOptions): Promise<NamedCluster> {
-  const [{ Admin }, { chosenAccess }, { brokerListeners }, { chosenRegistry }] = await Promise.all([
+  const [{ Admin }, { chosenAccess, ownOption }, { brokerListeners }, { chosenRegistry }] = await Promise.all([
     import("../../admin/admin.ts"),
     import("../which-cluster.ts"),
     import("../launch/broker-listeners.ts"),
     import("../which-registry.ts"),
   ]);
-  const { bootstrapServers, runtime } = await chosenAccess(options);
+  const { bootstrapServers, runtime, selection } = await chosenAccess(options);
   try {
     (await Admin.connect(bootstrapServers, undefined, undefined, runtime)).close();
   } catch (error) {
     if (!(error instanceof NoResponseFailure) || error instanceof NotAcceptedFailure) throw error;
     note(`${error.message} The console keeps trying.\n${error.advice}`);
   }
-  const { connect, commandConfig: file } = options;
+  const { named } = selection;
+  const connect = ownOption(options, "connect", selection) ?? named?.connect;
+  const file = ownOption(options, "commandConfig", selection);
   const registry = await chosenRegistry(options, consoleRegistry);
   const schemaRegistry = registry && options.forwardLogin ? { ...registry, takesClusterLogin: true } : registry;
-  const commandConfig = file && resolve(file);
-  const http = options.http === undefined ? [] : await brokerListeners({ http: options.http });
-  return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime, commandConfig, opensOverview: true };
+  const commandConfig = file ? resolve(file) : named && runtime?.httpLogin && COMMAND_CONFIG_PLACEHOLDER;
+  const listeners = options.http ?? named?.http;
+  const http = listeners === undefined ? [] : await brokerListeners({ http: listeners });
+  const readOnly = named?.readOnly === true;
+  return {
+    name: "",
+    bootstrapServers,
+    readOnly,
+    schemaRegistry,
+    connect,
+    http,
+    runtime,
+    commandConfig,
+    opensOverview: true,
+  };
 }
 
 /**

@@ -138,7 +138,8 @@ async function examineCluster(choice: ClusterChoice): Promise<Finding[]> {
     ];
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const isChosen = choice.bootstrapServer ?? choice.cluster ?? process.env.KAFKA_BROKERS;
+    const isChosen =
+      choice.bootstrapServer ?? choice.cluster ?? process.env.HOLDFAST_CLUSTER ?? process.env.KAFKA_BROKERS;
     return isChosen ? [{ what: "cluster", ok: false, detail: error.message }] : [];
   }
 }

@@ -1,6 +1,6 @@
 import { Admin } from "../../admin/admin.ts";
 import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
-import { securedRuntime } from "../../admin/client/client-security.ts";
+import { runtimeFromProperties } from "../../admin/client/client-security.ts";
 import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
 import { unfencedBrokers } from "../../admin/client/metadata-views.ts";
 import { pause } from "../../admin/readiness.ts";
@@ -34,7 +34,9 @@ export async function whenReachable(
   timeoutMs = TIMEOUT_MS,
 ): Promise<void> {
   const addresses = plainAddresses(servers);
-  const runtime = await runtimeFor(addresses, client);
+  const given = await runtimeFor(addresses, client);
+  // Kafka's tools wait without saying so.
+  const runtime = { ...given, timeouts: { ...given.timeouts, totalMs: timeoutMs }, onWait: () => undefined };
   const admin = await untilAnswered(
     () => Admin.connect(addresses, client.get("client.id"), undefined, runtime),
     timeoutMs,
@@ -52,9 +54,10 @@ export function plainAddresses(servers: string): string {
 }
 
 export async function runtimeFor(bootstrapServer: string, client: Properties): Promise<ClientRuntime> {
+  const own = runtimeFromProperties(client);
   const local = client.has("security.protocol") ? undefined : (await chosenAccess({ bootstrapServer })).runtime;
   return {
-    ...(local ?? securedRuntime(client, client.source)),
+    ...(local ?? own),
     onThrottle: throttleReporter(note),
   };
 }

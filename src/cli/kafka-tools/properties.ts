@@ -1,4 +1,4 @@
-import { readClientProperties } from "../../admin/client/client-security.ts";
+import { ClientProperties, readClientProperties } from "../../admin/client/client-file.ts";
 import { parseAssignment } from "../../admin/topics/assignments.ts";
 import { parseProperties } from "../../core/config/properties.ts";
 import { wholeNumber } from "../options.ts";
@@ -20,10 +20,7 @@ export const CLIENT_HELP = [
   `Accepted without effect, because the tools batch and retry in their own way: ${TUNING.join(" ")}`,
 ];
 
-export class Properties extends Map<string, string> {
-  /** Origin of the properties, for error messages. */
-  source = "Client properties";
-
+export class Properties extends ClientProperties {
   /** Returns one of `allowed`; by default, the first. */
   choice<Name extends string>(name: string, allowed: readonly Name[]): Name {
     return choose(name, this.get(name) ?? allowed[0], allowed);
@@ -49,12 +46,13 @@ export function clientProperties(
   supported: readonly string[] = [],
   unsupported: readonly string[] = [],
 ): Properties {
-  const properties = new Properties(file === undefined ? [] : readClientProperties(file));
-  if (file !== undefined) properties.source = file;
+  const given = file === undefined ? new ClientProperties() : readClientProperties(file);
+  const properties = Object.assign(new Properties(given), { source: given.source, lines: given.lines });
   for (const name of unsupported) if (properties.get(name)) refuse(`${name} in ${file}`, supported);
   for (const [name, value] of assignments.map((each) => parseAssignment(each, "--command-property"))) {
     if (!SECURITY.test(name) && ![...supported, ...COMMON, ...TUNING].includes(name)) refuse(name, supported);
     properties.set(name, value);
+    properties.lines.delete(name);
   }
   return properties;
 }

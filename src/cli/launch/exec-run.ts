@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
+import { withoutShellCluster } from "../../admin/client/shell-cluster.ts";
 import { REGISTRY_VARIABLE } from "../../admin/registry/own-registry.ts";
 import { parseAssignments } from "../../admin/topics/assignments.ts";
 import { watchClientReports } from "../../cluster/client-reports.ts";
@@ -163,7 +164,7 @@ async function runWith(
   const [file, ...args] = words;
   const bootstrapServers = clientAddressesOf(plan);
   const env = {
-    ...process.env,
+    ...withoutShellCluster(),
     ...variables,
     KAFKA_BROKERS: bootstrapServers,
     KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,

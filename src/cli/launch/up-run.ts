@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { watchClientReports } from "../../cluster/client-reports.ts";
 import { Guardian } from "../../cluster/guardian.ts";
 import { type ClusterObserver, LocalCluster } from "../../cluster/local-cluster.ts";
+import { bootstrapServersOf } from "../../cluster/plan.ts";
 import { retryOnOtherPorts } from "../../cluster/port-race.ts";
 import { brokerRegistryUrls } from "../../cluster/registry/registry-port.ts";
 import { asFailure } from "../../cluster/system-failure.ts";
@@ -88,6 +89,10 @@ async function runCluster(shape: LaunchOptions, options: UpOptions, stop: StopSi
     else {
       const { banner } = await import("./banner.ts");
       print(banner(cluster, consoleUrl, readyMs, registryUrls, options.readOnly));
+    }
+    if (process.env.KAFKA_BROKERS || process.env.HOLDFAST_CLUSTER) {
+      const { noteShellCluster } = await import("../cluster-notice.ts");
+      await noteShellCluster(cluster.plan.clusterId, bootstrapServersOf(cluster.plan));
     }
     if (options.open && consoleUrl !== null) await openInBrowser(consoleUrl);
     if (!options.json && process.stdin.isTTY) {

@@ -21,9 +21,12 @@ export interface Property {
 /**
  * Parses the text of a `.properties` file according to the rules of java.util.Properties. Comments
  * start with # or !, a trailing backslash continues a line, and a name ends at =, : or whitespace.
- * Escapes are decoded. If a name is repeated, its last value applies.
+ * Escapes are decoded. If a name is repeated, its last value applies, and `onRepeat` is called.
  */
-export function parseProperties(text: string): Map<string, Property> {
+export function parseProperties(
+  text: string,
+  onRepeat?: (name: string, earlier: Property, later: Property) => void,
+): Map<string, Property> {
   const properties = new Map<string, Property>();
   const lines = text.split(/\r\n|\r|\n/);
   for (let at = 0; at < lines.length; at++) {
@@ -40,6 +43,8 @@ export function parseProperties(text: string): Map<string, Property> {
     const name = unescapeText(rawName);
     const value = unescapeText(rawValue);
     const badEscape = name.badEscape ?? value.badEscape;
+    const earlier = properties.get(name.text);
+    if (earlier !== undefined) onRepeat?.(name.text, earlier, { value: value.text, line });
     // Delete the name first, because a map otherwise keeps the order of first insertion.
     properties.delete(name.text);
     const raw = rawValue === value.text ? {} : { rawValue };

@@ -68,9 +68,8 @@ function parseText(definition: ConfigDefinition, given: string): ParsedValue {
       const items = text === "" ? [] : text.split(/\s*,\s*/);
       return checkList(definition, items);
     }
-    // Spaces may be part of a password, so keep them.
     case "password":
-      return { value: given, reason: null };
+      return { value: text, reason: null };
     default:
       return checkText(definition, text);
   }

@@ -64,6 +64,9 @@ def holdfast(request: pytest.FixtureRequest, holdfast_options: dict[str, Any]) -
         cluster = Cluster(**{**holdfast_options, **_combine(markers)})
         request.addfinalizer(cluster.close)
     with pytest.MonkeyPatch.context() as patch:
+        # These belong to the cluster of the user's shell.
+        for name in ("HOLDFAST_CLUSTER", "HOLDFAST_COMMAND_CONFIG", "HOLDFAST_SCHEMA_REGISTRY", "HOLDFAST_CONNECT"):
+            patch.delenv(name, raising=False)
         patch.setenv("KAFKA_BROKERS", cluster.bootstrap_servers)
         patch.setenv("KAFKA_BOOTSTRAP_SERVERS", cluster.bootstrap_servers)
         patch.setenv("HOLDFAST_REGISTRY_URL", cluster.registry_url)

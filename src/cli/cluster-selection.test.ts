@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ownsAddresses, sharesBroker } from "./which-cluster.ts";
+import { ownsAddresses, sharesBroker } from "./cluster-selection.ts";
 
 const brokers = [9092, 9093].map((port, id) => ({ id, host: "127.0.0.1", port, httpPort: null, dataDir: "" }));
 
