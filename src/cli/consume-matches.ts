@@ -3,12 +3,7 @@ import { type ReadRecord, RecordReader } from "../admin/records/record-reader.ts
 import type { RecordSource } from "../admin/records/record-source.ts";
 import type { RecordDecoder } from "../admin/registry/record-decoder.ts";
 import { Matcher, type RecordFilter } from "../admin/search/record-filter.ts";
-import {
-  openTransactionNotes,
-  type SearchOptions,
-  searchBounds,
-  searchRecords,
-} from "../admin/search/search-records.ts";
+import { type SearchOptions, searchBounds, searchRecords } from "../admin/search/search-records.ts";
 import { searchStep } from "../admin/search/search-step.ts";
 import { type StepRequest, steppedSearch } from "../admin/search/stepped-search.ts";
 import { undecidedLines } from "../admin/search/verdict.ts";
@@ -30,21 +25,19 @@ export interface MatchOptions extends SearchOptions {
 type Show = (record: ReadRecord) => boolean;
 type Offsets = ReadonlyMap<number, number>;
 
-/** Runs `consume` with a filter. */
+/** Runs `consume` with a filter. Returns whether the filter could tell for every record. */
 export async function consumeMatches(
   admin: RecordSource,
   topic: string,
   options: MatchOptions,
   show: Show,
-): Promise<void> {
+): Promise<boolean> {
   const { existing, follow, filter, decoder } = options;
   const matcher = new Matcher(filter, decoder?.decodeForFilter);
   const search = { ...options, matches: matcher.matches, since: filter.since, prepare: decoder?.prepare };
-  if (!follow && options.isolation === "read_committed")
-    for (const line of await openTransactionNotes(admin, topic, options.partitions)) note(line);
   const from = existing === "none" ? undefined : await showExisting(admin, topic, search, show);
   for (const line of matcher.notes()) note(line);
-  if (from === null || !follow) return;
+  if (from === null || !follow) return matcher.undecided.length === 0;
   if (existing === "none" && process.stderr.isTTY)
     note("Waiting for new records. To search the existing ones, add --from-beginning.");
   await new RecordReader(admin, topic, await recordPorts(), { ...search, from, fromBeginning: false }).read(
@@ -55,6 +48,7 @@ export async function consumeMatches(
       return true;
     },
   );
+  return matcher.undecided.length === 0;
 }
 
 /** Prints matches while it shows the progress. Returns the end offsets; null if no more records are wanted. */

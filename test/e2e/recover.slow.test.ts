@@ -50,7 +50,7 @@ test("with one replica, a bad batch costs that batch only, after the operator ag
   succeeded(await holdfast(["recover", "--data-dir", nodes.dataDir(1)]));
   await group.node(1).start();
   await untilServing(group);
-  const read = await nodes.run(["consume", "t", "--from-beginning"]);
+  const read = await nodes.run(["consume", "t", "--from-beginning", "--accept-incomplete"]);
   assert.equal(succeeded(read), "first\nlast\nnew\n");
   assert.equal(read.stderr, "Skipped offsets 1–2 of t-0: no longer in the log.\n");
   assert.equal((await nodes.status()).healthy, true);

@@ -96,7 +96,7 @@ test("a regular transaction can be listed and described, whether open or ended, 
   assert.match(unknown.stderr, /No coordinator knows the transactional id nobody/);
 });
 
-test("`consume --isolation read_committed` skips aborted records and does not read past an open transaction", async () => {
+test("`consume` skips aborted records and does not read past an open transaction", async () => {
   await makeTopic(cluster, "payments:1:3");
   const producers = ["a", "b"].map((id) =>
     kafkaJs(cluster.bootstrapServers).producer({ transactionalId: id, maxInFlightRequests: 1, idempotent: true }),
@@ -130,19 +130,15 @@ test("`consume --isolation read_committed` skips aborted records and does not re
     "kept by the producer that aborted before",
   ];
   const read = async (...args: string[]) => (await out("consume", "payments", ...args)).split("\n").slice(0, -1);
-  const isolated = ["--isolation", "read_committed"];
-  assert.deepEqual(await read("--from-beginning", ...isolated), committed);
-  assert.deepEqual(await read("--from-beginning", "--group", "g", ...isolated), committed);
-  assert.deepEqual(await read("--last", "2", ...isolated), committed.slice(-2));
-  assert.deepEqual(
-    await read("--partition", "0", "--offset", "3", ...isolated),
-    committed.slice(2),
-    "from within a transaction",
-  );
-  assert.equal((await read("--from-beginning")).length, 11, "all written records");
+  assert.deepEqual(await read("--from-beginning"), committed);
+  assert.deepEqual(await read("--from-beginning", "--group", "g"), committed);
+  assert.deepEqual(await read("--last", "2"), committed.slice(-2));
+  assert.deepEqual(await read("--from-beginning", "--contains", "e"), committed);
+  assert.deepEqual(await read("--partition", "0", "--offset", "3"), committed.slice(2), "from within a transaction");
+  assert.equal((await read("--from-beginning", "--isolation", "read_uncommitted")).length, 11, "all written records");
   await open.commit();
   await untilEnded("a");
-  assert.deepEqual(await read("--from-beginning", "--group", "g", ...isolated), ["open", "after it"]);
+  assert.deepEqual(await read("--from-beginning", "--group", "g"), ["open", "after it"]);
   for (const producer of producers) await producer.disconnect();
 });
 

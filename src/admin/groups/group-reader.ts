@@ -40,6 +40,7 @@ export interface GroupReadOptions {
    */
   onPartitions?(partitions: readonly number[]): void;
   readonly onGap?: NonNullable<ReadOptions["onGap"]>;
+  readonly onHeldBack?: NonNullable<ReadOptions["onHeldBack"]>;
   readonly onStorageError?: NonNullable<ReadOptions["onStorageError"]>;
   readonly prepare?: ReadOptions["prepare"];
 }

@@ -59,6 +59,7 @@ export interface FetchedPartition {
   readonly partition: number;
   readonly errorCode: number;
   readonly highWatermark: number;
+  readonly lastStableOffset: number;
   readonly logStartOffset: number;
   readonly records: Uint8Array | null;
   readonly aborted: readonly AbortedTransaction[];
@@ -114,6 +115,7 @@ export async function fetchFrom(
     partition: partitionIndex,
     errorCode: fetched.errorCode,
     highWatermark: fetched.highWatermark,
+    lastStableOffset: fetched.lastStableOffset,
     logStartOffset: fetched.logStartOffset,
     records: fetched.records,
     aborted: fetched.abortedTransactions ?? [],

@@ -45,6 +45,8 @@ interface ReadPosition {
   /** Offset at which to stop; ignored if `follow` is set. */
   end: number;
   leader: number;
+  /** The offset at which an open transaction holds the reader, and since when, in ms since 1970. */
+  held?: { readonly offset: number; readonly sinceMs: number; isReported: boolean };
   /** The latest series of KAFKA_STORAGE_ERROR at one offset. */
   storageErrors?: { readonly offset: number; readonly firstMs: number; lastMs: number };
 }
@@ -81,6 +83,8 @@ export interface ReadOptions {
   readonly metadataRefreshMs?: number;
   /** Called when the reader passes offsets that the log does not contain. */
   readonly onGap?: (partition: number, range: OffsetRange) => void;
+  /** Called once if an open transaction keeps a reader with `follow` at one offset for a while. */
+  readonly onHeldBack?: (partition: number, offset: number) => void;
   /** Called at the first of a series of storage errors, which the reader retries for a minute. */
   readonly onStorageError?: (text: string) => void;
   /** Called before each record. If it returns a promise, the reader waits and then fetches the record again. */
@@ -96,6 +100,8 @@ interface FetchedBatches {
 const FETCH_BYTES = 8 * 1024 * 1024;
 const PARTITION_BYTES = 1024 * 1024;
 const MAX_WAIT_MS = 500;
+/** Time after which an open transaction is reported, in ms. Most end sooner. */
+const HELD_MS = 2_000;
 const RETRY_PAUSE_MS = 50;
 const RETRY_LIMIT_MS = 60_000;
 /** Longest time between two storage errors of one series, in ms. */
@@ -214,17 +220,25 @@ export class RecordReader {
     for (const position of found) {
       position.end = to?.get(position.partition) ?? (await this.logBoundary(position, LATEST));
       const wanted = from === undefined ? (fromBeginning ? 0 : position.end) : (from.get(position.partition) ?? 0);
-      const isAtEnd = wanted >= position.end;
-      position.offset = isAtEnd ? position.end : Math.max(wanted, await this.logBoundary(position, EARLIEST));
+      if (wanted < position.end) position.offset = Math.max(wanted, await this.logBoundary(position, EARLIEST));
+      else if (wanted === position.end || to !== undefined) position.offset = position.end;
+      else position.offset = Math.min(wanted, await this.logBoundary(position, LATEST, "read_uncommitted"));
+      if (from?.has(position.partition) && position.offset > wanted)
+        this.options.onGap?.(position.partition, { from: wanted, to: position.offset });
     }
     // After a stop, the bounds of the logs are unknown, and a group must not commit offsets that derive from them.
     this.isOpen = this.options.stop?.() !== true;
   }
 
-  private async logBoundary(position: ReadPosition, timestamp: number): Promise<number> {
+  /** A start offset may lie behind an open transaction, so only the end for `read_uncommitted` limits it. */
+  private async logBoundary(
+    position: ReadPosition,
+    timestamp: number,
+    isolation = this.options.isolation,
+  ): Promise<number> {
     for (;;) {
       if (this.options.stop?.() === true) return position.offset;
-      const found = await this.tryLogBoundary(position, timestamp);
+      const found = await this.tryLogBoundary(position, timestamp, isolation);
       if (found !== null && found.errorCode === ErrorCode.NONE) return found.offset;
       if (found !== null && !isRetriable(found.errorCode)) throw this.partitionFailure(position, found.errorCode);
       await this.recover();
@@ -251,13 +265,11 @@ export class RecordReader {
   }
 
   /** Returns the start or end offset of the log; null if the leader does not respond. */
-  private async tryLogBoundary(position: ReadPosition, timestamp: number) {
+  private async tryLogBoundary(position: ReadPosition, timestamp: number, isolation: Isolation | undefined) {
     try {
       const link = await this.admin.broker(position.leader);
       const place = { topic: this.topic, partition: position.partition };
-      const [logBoundary] = (
-        await listOffsets(link, [place], timestamp, { isolation: this.options.isolation })
-      ).values();
+      const [logBoundary] = (await listOffsets(link, [place], timestamp, { isolation })).values();
       return logBoundary;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
@@ -293,9 +305,23 @@ export class RecordReader {
         this.lastError = { ...position, errorCode: each.errorCode };
         if (each.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) this.limitStorageErrors(position);
         return null;
-      } else found.push({ position, records: each.records ?? new Uint8Array(0), aborted: each.aborted });
+      } else {
+        this.reportHold(position, each);
+        found.push({ position, records: each.records ?? new Uint8Array(0), aborted: each.aborted });
+      }
     }
     return found;
+  }
+
+  private reportHold(position: ReadPosition, { lastStableOffset, highWatermark }: FetchedPartition): void {
+    const { follow, isolation, onHeldBack } = this.options;
+    const { partition, offset } = position;
+    if (!follow || isolation !== "read_committed" || offset < lastStableOffset || offset >= highWatermark) return;
+    const nowMs = this.admin.runtime.wallMs();
+    if (position.held?.offset !== offset) position.held = { offset, sinceMs: nowMs, isReported: false };
+    if (position.held.isReported || nowMs - position.held.sinceMs < HELD_MS) return;
+    position.held.isReported = true;
+    onHeldBack?.(partition, offset);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { nameOf } from "../../core/base/topic-partition.ts";
+import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
 import { Failure } from "../../runtime/failure.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.ts";
@@ -11,7 +11,7 @@ const RETRY_LIMIT_MS = 60_000;
 
 type ReaderOptions = Pick<
   ReadOptions,
-  "partitions" | "from" | "to" | "isolation" | "stop" | "onGap" | "onStorageError" | "prepare"
+  "partitions" | "from" | "to" | "isolation" | "stop" | "onGap" | "onHeldBack" | "onStorageError" | "prepare"
 >;
 
 export interface SearchOptions extends Partial<ReaderOptions> {
@@ -95,8 +95,7 @@ export async function searchBounds(
   topic: string,
   { since = 0, partitions, from, to, isolation }: SearchOptions,
 ): Promise<SearchBounds> {
-  const all = (await requireTopic(admin, topic)).partitions.map((each) => each.partitionIndex);
-  const places = [...new Set(partitions ?? all)].map((partition) => ({ topic, partition }));
+  const places = await placesOf(admin, topic, partitions);
   // The ends come first, so that a record that arrives between the two requests is not skipped.
   const latest = await offsetsAt(admin, places, LATEST, isolation);
   const starts = await offsetsAt(admin, places, since > 0 ? since : EARLIEST, isolation);
@@ -117,11 +116,35 @@ export async function openTransactionNotes(
   topic: string,
   partitions?: readonly number[] | null,
 ): Promise<string[]> {
-  const all = await searchBounds(admin, topic, { partitions });
-  const { ends } = await searchBounds(admin, topic, { partitions, isolation: "read_committed" });
-  return [...ends]
-    .filter(([partition, end]) => end < (all.ends.get(partition) ?? 0))
-    .map(([partition, end]) => `An open transaction hides the records of ${topic} from ${partition}@${end} on.`);
+  const held = await heldPartitions(admin, topic, partitions);
+  return held.map(({ partition, offset }) => openTransactionNote(topic, partition, offset));
+}
+
+/** Returns the partitions in which an open transaction hides records, each with the first hidden offset. */
+export async function heldPartitions(
+  admin: RecordSource,
+  topic: string,
+  partitions?: readonly number[] | null,
+): Promise<(TopicPartition & { readonly offset: number })[]> {
+  const places = await placesOf(admin, topic, partitions);
+  const highWatermarks = await offsetsAt(admin, places, LATEST);
+  const stable = await offsetsAt(admin, places, LATEST, "read_committed");
+  return places
+    .map((place) => ({ ...place, offset: stable.get(nameOf(place)) as number }))
+    .filter((each) => each.offset < (highWatermarks.get(nameOf(each)) as number));
+}
+
+export function openTransactionNote(topic: string, partition: number, offset: number): string {
+  return `An open transaction hides the records of ${topic} from ${partition}@${offset} on.`;
+}
+
+async function placesOf(
+  admin: RecordSource,
+  topic: string,
+  partitions?: readonly number[] | null,
+): Promise<TopicPartition[]> {
+  const all = (await requireTopic(admin, topic)).partitions.map((each) => each.partitionIndex);
+  return [...new Set(partitions ?? all)].map((partition) => ({ topic, partition }));
 }
 
 function distance(from: ReadonlyMap<number, number>, to: ReadonlyMap<number, number>): number {

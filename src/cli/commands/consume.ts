@@ -4,6 +4,7 @@ import type { Admin } from "../../admin/admin.ts";
 import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.ts";
 import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.ts";
 import type { RecordSource } from "../../admin/records/record-source.ts";
+import type { ReplicaReads } from "../../admin/records/replica-reads.ts";
 import { RecordDecoder } from "../../admin/registry/record-decoder.ts";
 import { hasFilter, type RecordFilter } from "../../admin/search/record-filter.ts";
 import { counted } from "../../core/base/text.ts";
@@ -15,6 +16,7 @@ import { KEY_FORMATS } from "../input/number-keys.ts";
 import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../options.ts";
 import { stopOnClosedPipe } from "../output/closed-pipe.ts";
 import { GapNotes } from "../output/gap-notes.ts";
+import { acceptIncompleteOption, endIncomplete, INCOMPLETE_EXIT_CODE } from "../output/incomplete-read.ts";
 import { note, printBytes } from "../output/output.ts";
 import { keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.ts";
 import { formatOption, readerFor, withReaders } from "../part-decoder.ts";
@@ -23,8 +25,6 @@ import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.t
 
 /** Time for which failed requests to the registry are retried, in ms. */
 const REGISTRY_PATIENCE_MS = 5_000;
-/** Exit code after a read from a replica, which may lack the newest records. */
-const INCOMPLETE_EXIT_CODE = 5;
 
 interface ConsumeOptions extends CommonOptions, Omit<RecordFormat, "keyFormat">, RegistryChoice, RecordFilter {
   readonly keyFormat: string;
@@ -40,12 +40,14 @@ interface ConsumeOptions extends CommonOptions, Omit<RecordFormat, "keyFormat">,
   readonly assignor: Assignor[];
   readonly last?: number;
   readonly isolation: Isolation;
+  readonly acceptIncomplete?: boolean;
 }
 
 interface Output {
   /** Prints a record. Returns whether more records are wanted. */
   readonly show: (record: ReadRecord) => boolean;
   readonly onGap: NonNullable<ReadOptions["onGap"]>;
+  readonly onHeldBack: NonNullable<ReadOptions["onHeldBack"]>;
   readonly prepare: ReadOptions["prepare"];
 }
 
@@ -103,10 +105,11 @@ export function define(): Command {
     .addOption(schemaRegistryOption())
     .option("--raw", "do not decode keys and values that have a schema")
     .addOption(
-      new Option("--isolation <level>", "read_committed skips aborted transactions, and stops at an open one")
+      new Option("--isolation <level>", "read_uncommitted also prints the records of aborted and open transactions")
         .choices(ISOLATIONS)
-        .default("read_uncommitted"),
-    );
+        .default("read_committed"),
+    )
+    .addOption(acceptIncompleteOption());
   return addFilterOptions(command)
     .addHelpText(
       "after",
@@ -120,7 +123,9 @@ with a constant. It has == != < <= > >=, .includes() .startsWith() .endsWith(), 
 and != is the opposite of ==, so it holds if no item is equal.
 Times are written like "2026-01-31T12:00:00Z". A note counts the records for which a filter cannot tell; they are left out.
 
-A partition without a leader is read from a replica. Newer records may then exist, so the exit code is ${INCOMPLETE_EXIT_CODE}.
+Aborted records are skipped. A partition ends at its first open transaction, and a note says so. A share group has its own share.isolation.level.
+The exit code is ${INCOMPLETE_EXIT_CODE} if records may be missing: the filter could not tell, records were deleted before they were read, or a partition
+has no leader, and was read from a replica.
 
 Examples:
   holdfast consume orders --from-beginning          all existing records, then exit
@@ -138,10 +143,10 @@ Examples:
     .action(run);
 }
 
-async function run(topic: string, options: ConsumeOptions): Promise<void> {
+async function run(topic: string, options: ConsumeOptions, command: Command): Promise<void> {
   const partitions = options.partition;
   const filter = filterOf(options);
-  checkCombinations(options);
+  checkCombinations(options, command.getOptionValueSource("isolation") !== "default");
   const readers = {
     key: await readerFor("key", options.keyFormat),
     value: await readerFor("value", options.valueFormat),
@@ -162,25 +167,47 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
         printBytes(format(record));
         return --remaining > 0;
       };
+      const [{ ReplicaReads }, { openTransactionNote }] = await Promise.all([
+        import("../../admin/records/replica-reads.ts"),
+        import("../../admin/search/search-records.ts"),
+      ]);
       const gaps = new GapNotes(admin, topic);
       const output: Output = {
         show,
         onGap: (partition, range) => gaps.add(partition, range),
+        onHeldBack: (partition, offset) => note(openTransactionNote(topic, partition, offset)),
         prepare: decoder?.prepare,
       };
-      const { ReplicaReads } = await import("../../admin/records/replica-reads.ts");
       const chosen = partitions.length === 0 ? null : partitions;
       const source = new ReplicaReads(admin, topic, { partitions: chosen, waits: true, onNote: note });
-      if (hasFilter(filter)) await readMatches(source, topic, options, { filter, decoder }, output);
+      await checkBounds(admin, source, topic, options);
+      let isDecided = true;
+      if (hasFilter(filter)) isDecided = await readMatches(source, topic, options, { filter, decoder }, output);
       else if (options.last !== undefined) await readNewest(source, topic, options, options.last, output);
       else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
       else if (options.share !== undefined) await readShared(admin, options.share, topic, options, output);
       else await read(source, topic, partitions, options, output);
-      await gaps.flush();
-      if (source.incomplete.length > 0) process.exitCode = INCOMPLETE_EXIT_CODE;
+      if ((await gaps.flush()) || !isDecided || source.incomplete.length > 0) endIncomplete(options);
     },
     [onTopic("read", topic)],
   );
+}
+
+/** Rejects partitions and offsets that the topic lacks, and reports the open transactions at which the read will end. */
+async function checkBounds(admin: Admin, source: ReplicaReads, topic: string, options: ConsumeOptions): Promise<void> {
+  const { partition: partitions, offset, group, share, isolation } = options;
+  const { requireOffset, requirePartitions, settledTransactionNotes } = await import("../consume-bounds.ts");
+  if (partitions.length > 0) await requirePartitions(admin, topic, partitions);
+  if (offset !== undefined) await requireOffset(source, topic, partitions[0], offset);
+  if (isolation !== "read_committed" || share !== undefined || follows(options)) return;
+  const chosen = partitions.length === 0 ? null : partitions;
+  for (const line of await settledTransactionNotes(admin, group === undefined ? source : admin, topic, chosen))
+    note(`${line} --isolation read_uncommitted shows them.`);
+}
+
+/** Returns whether the command waits for new records. */
+function follows({ follow, fromBeginning, offset, last, since, until }: ConsumeOptions): boolean {
+  return follow === true || (fromBeginning ?? offset ?? last ?? since ?? until) === undefined;
 }
 
 async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null> {
@@ -210,7 +237,7 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
 
 const parsePartition = wholeNumber("--partition", 0, 1_000_000);
 
-function checkCombinations(options: ConsumeOptions): void {
+function checkCombinations(options: ConsumeOptions, isIsolationChosen: boolean): void {
   const { offset, group, share, fromBeginning, assignor, last, partition: partitions } = options;
   let problem = "";
   if (offset !== undefined && partitions.length !== 1) problem = "--offset needs exactly one --partition.";
@@ -222,7 +249,7 @@ function checkCombinations(options: ConsumeOptions): void {
     problem = "--last cannot be combined with --offset, --from-beginning or --group.";
   else if (share !== undefined && ([offset, group, last].some((each) => each !== undefined) || partitions.length > 0))
     problem = "--share cannot be combined with --group, --partition, --offset or --last.";
-  else if (share !== undefined && options.isolation === "read_committed")
+  else if (share !== undefined && isIsolationChosen && options.isolation === "read_committed")
     problem = `A share group has one isolation level. Set it with \`holdfast group alter ${share} share.isolation.level=read_committed\`.`;
   else if ((group ?? share) !== undefined && hasFilter(options))
     problem = "Filters cannot be combined with --group or --share, because the group would lose the other records.";
@@ -234,9 +261,10 @@ async function read(
   admin: RecordSource,
   topic: string,
   partitions: readonly number[],
-  { offset, fromBeginning, follow, isolation }: ConsumeOptions,
-  { show, onGap, prepare }: Output,
+  options: ConsumeOptions,
+  { show, ...callbacks }: Output,
 ): Promise<void> {
+  const { offset, fromBeginning, follow, isolation } = options;
   const [{ RecordReader }, { recordPorts }] = await Promise.all([
     import("../../admin/records/record-reader.ts"),
     import("../../admin/client/record-ports.ts"),
@@ -246,11 +274,10 @@ async function read(
   const reader = new RecordReader(admin, topic, await recordPorts(), {
     partitions: partitions.length === 0 ? null : partitions,
     fromBeginning: fromBeginning === true,
-    follow: follow === true || (fromBeginning !== true && offset === undefined),
+    follow: follows(options),
     isolation,
-    onGap,
+    ...callbacks,
     onStorageError: note,
-    prepare,
     ...(offset === undefined ? {} : { from: new Map([[partitions[0], offset]]) }),
   });
   await reader.read(show);
@@ -261,8 +288,8 @@ async function readMatches(
   topic: string,
   { partition, offset, fromBeginning, since, until, last, follow, isolation }: ConsumeOptions,
   search: Pick<MatchOptions, "filter" | "decoder">,
-  { show, onGap }: Output,
-): Promise<void> {
+  { show, onGap, onHeldBack }: Output,
+): Promise<boolean> {
   const { consumeMatches } = await import("../consume-matches.ts");
   const existing = last ?? (fromBeginning || (offset ?? since ?? until) !== undefined ? "all" : "none");
   const range = {
@@ -270,7 +297,8 @@ async function readMatches(
     from: offset === undefined ? undefined : new Map([[partition[0], offset]]),
     follow: follow === true || existing === "none",
   };
-  await consumeMatches(admin, topic, { ...search, ...range, existing, isolation, onGap, onStorageError: note }, show);
+  const callbacks = { onGap, onHeldBack, onStorageError: note };
+  return consumeMatches(admin, topic, { ...search, ...range, existing, isolation, ...callbacks }, show);
 }
 
 /** Reads the newest records and, with --follow, all later ones. */
@@ -279,7 +307,7 @@ async function readNewest(
   topic: string,
   { partition, follow, isolation }: ConsumeOptions,
   count: number,
-  { show, onGap, prepare }: Output,
+  { show, ...callbacks }: Output,
 ): Promise<void> {
   const [{ newestRecords }, { RecordReader }, { recordPorts }] = await Promise.all([
     import("../../admin/records/newest-records.ts"),
@@ -290,12 +318,12 @@ async function readNewest(
   const partitions = partition.length === 0 ? null : partition;
   const { records, next } = await newestRecords(admin, topic, ports, { partitions, count, isolation });
   for (const record of records) {
-    await prepare?.(record);
+    await callbacks.prepare?.(record);
     if (!show(record)) return;
   }
   if (follow !== true) return;
   const range = { partitions, fromBeginning: false, follow: true, from: next };
-  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, onGap, onStorageError: note, prepare });
+  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, ...callbacks, onStorageError: note });
   await reader.read(show);
 }
 
@@ -304,7 +332,7 @@ async function readAsGroup(
   group: string,
   topic: string,
   { fromBeginning, follow, assignor, isolation }: ConsumeOptions,
-  { show, onGap, prepare }: Output,
+  { show, onGap, onHeldBack, prepare }: Output,
 ): Promise<void> {
   const [{ GroupReader }, { recordPorts }, { requireTopicRight }] = await Promise.all([
     import("../../admin/groups/group-reader.ts"),
@@ -325,6 +353,7 @@ async function readAsGroup(
     assignors: assignor.length === 0 ? ASSIGNORS : assignor,
     isolation,
     onGap,
+    onHeldBack,
     onStorageError: note,
     prepare: (record) => prepare?.(record)?.catch(stopWith) ?? null,
   });

@@ -3,6 +3,7 @@ import { ISOLATIONS } from "../../admin/records/isolation.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { addFormatOptions } from "../backup/node-options.ts";
 import { assignment, each, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.ts";
+import { acceptIncompleteOption, INCOMPLETE_EXIT_CODE } from "../output/incomplete-read.ts";
 import { keyFormatOption, keySeparatorOption } from "../output/record-output.ts";
 import type { BucketOptions, ExportOptions, QuorumOptions, RecoverOptions } from "../recovery/recover-options.ts";
 import { addCommonOptions } from "../with-admin.ts";
@@ -150,14 +151,19 @@ function exportCommand(): Command {
     .addOption(keySeparatorOption())
     .addOption(keyFormatOption())
     .addOption(
-      new Option("--isolation <level>", "read_committed omits transactions that are not committed in these files")
+      new Option(
+        "--isolation <level>",
+        "read_uncommitted also prints transactions that are not committed in these files",
+      )
         .choices(ISOLATIONS)
-        .default("read_uncommitted"),
+        .default("read_committed"),
     )
+    .addOption(acceptIncompleteOption())
     .addHelpText(
       "after",
       `
 The output is that of \`holdfast consume\`. Damaged batches are reported on standard error, and the exit code is then 1.
+If a transaction is still open in these files, its records are left out, and the exit code is ${INCOMPLETE_EXIT_CODE}.
 
 Example:
   holdfast recover export data/orders-0.3f…-stray --json > orders.jsonl

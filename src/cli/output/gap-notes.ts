@@ -23,9 +23,9 @@ export class GapNotes {
     });
   }
 
-  /** Waits until all gaps have been reported. */
-  async flush(): Promise<void> {
-    await this.isCompacted;
+  /** Waits until all gaps have been reported. Returns whether there were any. */
+  async flush(): Promise<boolean> {
+    return (await this.isCompacted) === false;
   }
 
   private async fetchIsCompacted(): Promise<boolean> {

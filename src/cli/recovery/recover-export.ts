@@ -12,6 +12,7 @@ import { readPartitionMetadata } from "../../core/storage/directories/meta-prope
 import { PARTITION_METADATA, parsePartitionDirectoryName } from "../../core/storage/files/file-names.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { printable } from "../output/damage-text.ts";
+import { endIncomplete } from "../output/incomplete-read.ts";
 import { fileDamageText } from "../output/node-text.ts";
 import { counted, note, printBytes } from "../output/output.ts";
 import { recordFormatter } from "../output/record-output.ts";
@@ -35,6 +36,7 @@ export function exportRecords(given: string, options: ExportOptions): Promise<vo
     const format = recordFormatter(options);
     const output = new BufferedOutput();
     const gaps = { count: 0, offsets: 0, first: null as OffsetRange | null };
+    const leftOut = { aborted: 0, unfinished: 0 };
     let records = 0;
     let damaged = 0;
     for (const part of storedRecords(ports, files, options.isolation === "read_committed", findTail)) {
@@ -43,7 +45,8 @@ export function exportRecords(given: string, options: ExportOptions): Promise<vo
         records++;
         if (output.add(format({ ...place, offset, timestamp, exactTimestamp, key, value, headers })))
           await output.flush();
-      } else if (part.kind === "gap") {
+      } else if ("records" in part) leftOut[part.kind] += part.records;
+      else if (part.kind === "gap") {
         gaps.count++;
         gaps.offsets += countOffsets([part]);
         gaps.first ??= part;
@@ -62,8 +65,14 @@ export function exportRecords(given: string, options: ExportOptions): Promise<vo
         `The files do not contain ${offsetsText([gaps.first])}${others}, which compaction removed or which are lost.`,
       );
     }
+    if (leftOut.aborted > 0) note(`Left out ${counted(leftOut.aborted)} of aborted transactions.`);
+    if (leftOut.unfinished > 0)
+      note(
+        `Left out ${counted(leftOut.unfinished)} of transactions that are still open in these files, and may have committed later. --isolation read_uncommitted includes them.`,
+      );
     note(`Exported ${counted(records)}${damaged === 0 ? "" : `, and found damage in ${counted(damaged, "place")}`}.`);
     if (damaged > 0) process.exitCode = ExitCode.failure;
+    else if (leftOut.unfinished > 0) endIncomplete(options);
   });
 }
 

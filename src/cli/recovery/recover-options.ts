@@ -38,4 +38,5 @@ export interface QuorumOptions extends NodeChoice, Confirmation {
 
 export interface ExportOptions extends RecordFormat {
   readonly isolation: Isolation;
+  readonly acceptIncomplete?: boolean;
 }

@@ -17,9 +17,12 @@ export type StoredPart =
   | { readonly kind: "record"; readonly cursor: RecordCursor }
   /** An intact batch whose records cannot be decoded. */
   | { readonly kind: "undecodable"; readonly from: number; readonly to: number; readonly detail: string }
+  /** A batch that is left out, because its transaction was aborted or has no marker in the files. */
+  | { readonly kind: Outcome; readonly from: number; readonly to: number; readonly records: number }
   | { readonly kind: "gap"; readonly from: number; readonly to: number }
   | Extract<LogPart, { kind: "damage" }>;
 
+type Outcome = "aborted" | "unfinished";
 type ReadPorts = Pick<Ports, "disk" | "digest" | "compression">;
 
 /**
@@ -34,7 +37,7 @@ export function* storedRecords(
 ): Generator<StoredPart> {
   const walk = (): Iterable<LogPart> => withJournal(walkLog(ports, files, false), findTail);
   const cursor = new RecordCursor(ports.compression);
-  const uncommitted = onlyCommitted ? uncommittedBatches(ports, walk()) : new Set<number>();
+  const uncommitted = onlyCommitted ? uncommittedBatches(ports, walk()) : new Map<number, Outcome>();
   for (const part of walk()) {
     if (part.kind !== "batch") {
       yield part;
@@ -42,7 +45,12 @@ export function* storedRecords(
     }
     const { bytes } = part;
     let from = baseOffset(bytes, 0);
-    if (isControl(bytes, 0) || uncommitted.has(from)) continue;
+    if (isControl(bytes, 0)) continue;
+    const outcome = uncommitted.get(from);
+    if (outcome !== undefined) {
+      yield { kind: outcome, from, to: lastOffset(bytes, 0) + 1, records: recordCount(bytes, 0) };
+      continue;
+    }
     if (recordCount(bytes, 0) === 0) yield { kind: "gap", from, to: lastOffset(bytes, 0) + 1 };
     cursor.reset(bytes, 0);
     while (cursor.next()) {
@@ -53,10 +61,10 @@ export function* storedRecords(
   }
 }
 
-/** Returns the base offsets of the batches in aborted and unfinished transactions. */
-function uncommittedBatches(ports: ReadPorts, parts: Iterable<LogPart>): Set<number> {
+/** Returns the outcomes of the batches that are not known to be committed, by base offset. */
+function uncommittedBatches(ports: ReadPorts, parts: Iterable<LogPart>): Map<number, Outcome> {
   const cursor = new RecordCursor(ports.compression);
-  const found = new Set<number>();
+  const found = new Map<number, Outcome>();
   const open = new Map<number, number[]>();
   for (const part of parts) {
     // A damaged batch may have been an abort marker, so a later commit says nothing about the
@@ -67,10 +75,14 @@ function uncommittedBatches(ports: ReadPorts, parts: Iterable<LogPart>): Set<num
     const producer = producerId(bytes, 0);
     const batches = open.get(producer) ?? [];
     if (isControl(bytes, 0)) {
-      if (controlTypeAt(cursor, bytes, 0) === ControlType.COMMIT) for (const offset of batches) found.delete(offset);
+      const isCommit = controlTypeAt(cursor, bytes, 0) === ControlType.COMMIT;
+      for (const offset of batches) {
+        if (isCommit) found.delete(offset);
+        else found.set(offset, "aborted");
+      }
       open.delete(producer);
     } else {
-      found.add(baseOffset(bytes, 0));
+      found.set(baseOffset(bytes, 0), "unfinished");
       batches.push(baseOffset(bytes, 0));
       open.set(producer, batches);
     }
