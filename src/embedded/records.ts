@@ -3,12 +3,14 @@ import type { Admin } from "../admin/admin.ts";
 import { recordPorts } from "../admin/client/record-ports.ts";
 import { committedEnds } from "../admin/records/committed-ends.ts";
 import type { Isolation } from "../admin/records/isolation.ts";
+import { KeyPlacement, needsPartition, type PlacedRecord } from "../admin/records/key-placement.ts";
 import { ProducerTransaction } from "../admin/records/producer-transaction.ts";
 import { type ReadRecord, RecordReader } from "../admin/records/record-reader.ts";
 import { RecordSender } from "../admin/records/record-sender.ts";
 import { RecordDecoder } from "../admin/registry/record-decoder.ts";
 import type { RecordEncoder } from "../admin/registry/record-encoder.ts";
 import type { RegistryAccess } from "../admin/registry/registry-access.ts";
+import { topicConfigs } from "../admin/topics/topic-configs.ts";
 import { describeTopics } from "../admin/topics/topics.ts";
 import { partitionForKey } from "../core/base/partitioner.ts";
 import { nameOf } from "../core/base/topic-partition.ts";
@@ -170,7 +172,8 @@ export async function produceRecords(
   await sender.open();
   const produced: ProducedRecord[] = [];
   const byPartition = new Map<number, { index: number; input: RecordInput }[]>();
-  inputs.forEach(({ partition: chosen, ...input }, index) => {
+  const placed = await placeInCompactedTopic(admin, topic, inputs, sender.partitionCount);
+  placed.forEach(({ partition: chosen, index, ...input }) => {
     const partition = chosen ?? (input.key === null ? 0 : partitionForKey(input.key, sender.partitionCount));
     if (partition >= sender.partitionCount)
       throw invalidValue(
@@ -194,6 +197,22 @@ export async function produceRecords(
   }
   await transaction?.end(ending === "commit");
   return produced;
+}
+
+/**
+ * Numbers the records. In a compacted topic, also gives them the partitions that have their keys, because they must
+ * replace the values that any other client has written.
+ */
+async function placeInCompactedTopic(
+  admin: Admin,
+  topic: string,
+  records: readonly PlacedRecord[],
+  partitions: number,
+): Promise<readonly (PlacedRecord & { readonly index: number })[]> {
+  const numbered = records.map((each, index) => ({ ...each, index }));
+  if (partitions === 1 || !records.some(needsPartition)) return numbered;
+  if (!(await topicConfigs(admin, [topic], "cleanup.policy")).get(topic)?.includes("compact")) return numbered;
+  return new KeyPlacement(admin, topic, { advice: "Give the record a `partition`." }).place(numbered, partitions);
 }
 
 async function encoderFor(registry: RegistryAccess | undefined, schemas: ProduceOptions): Promise<RecordEncoder> {

@@ -87,7 +87,12 @@ export function quoteLongNumbers(text: string): string {
  * whitespace. `text` must be an object or array.
  */
 export function parseMembers(text: string): Map<string, string> {
-  const members = new Map<string, string>();
+  return new Map(listMembers(text));
+}
+
+/** Like `parseMembers`, but keeps the members whose names repeat. */
+export function listMembers(text: string): [name: string, json: string][] {
+  const members: [string, string][] = [];
   const isObject = text.trimStart().startsWith("{");
   let depth = 0;
   let name: string | null = null;
@@ -106,7 +111,7 @@ export function parseMembers(text: string): Map<string, string> {
     } else if (from < 0) from = at;
     if (isName) name = JSON.parse(text.slice(at, next)) as string;
     if (isEnd && member !== "") {
-      members.set(name ?? String(members.size), member);
+      members.push([name ?? String(members.length), member]);
       name = null;
       member = "";
     }

@@ -21,3 +21,13 @@ export async function requireTopicRight(admin: Admin, operation: "read" | "write
   if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED || (errorCode === ErrorCode.NONE && isOmitted))
     throw new DeniedFailure(`Topic ${topic}`, onTopic(operation, topic));
 }
+
+export async function mayRead(admin: Admin, topic: string): Promise<boolean> {
+  try {
+    await requireTopicRight(admin, "read", topic);
+    return true;
+  } catch (error) {
+    if (!(error instanceof DeniedFailure)) throw error;
+    return false;
+  }
+}

@@ -1,6 +1,7 @@
 // Brokers do not reveal whether a topic exists to a user without rights on it. So before such a user starts a ledger,
 // the origins are searched for the records that another ledger would account for.
 
+import { mayRead } from "../access/topic-rights.ts";
 import type { Admin } from "../admin.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import { topicExists } from "../lookups.ts";
@@ -10,7 +11,6 @@ import { isTopicName } from "../topics/topic-spec.ts";
 import { originText } from "./context.ts";
 import { fingerprint } from "./ledger.ts";
 import { LetterReader, type Selection, selectionBounds } from "./letters.ts";
-import { mayRead } from "./originals.ts";
 import { placeText } from "./reports.ts";
 
 /** Returns TOPIC:PARTITION@OFFSET of a record that repeats an earlier dead letter; null if none is found. */

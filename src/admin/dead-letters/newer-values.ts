@@ -1,5 +1,6 @@
 // In a compacted topic, the last record of a key is its state, so a resend must not replace a newer one.
 
+import { mayRead } from "../access/topic-rights.ts";
 import type { Admin } from "../admin.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import type { ReadRecord } from "../records/record-reader.ts";
@@ -8,7 +9,6 @@ import { copyRecord } from "../search/search-step.ts";
 import { topicConfigs } from "../topics/topic-configs.ts";
 import { withoutEarlierFailure } from "./context.ts";
 import { isSame } from "./identity.ts";
-import { mayRead } from "./originals.ts";
 import { OVERWRITE_ADVICE } from "./reports.ts";
 import type { Restored } from "./restorer.ts";
 

@@ -2,8 +2,7 @@ import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts"
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import { batchBytes, hasBatch, isTransactional } from "../../core/protocol/records/batch.ts";
 import { Failure } from "../../runtime/failure.ts";
-import { DeniedFailure } from "../access/rights.ts";
-import { requireTopicRight } from "../access/topic-rights.ts";
+import { mayRead } from "../access/topic-rights.ts";
 import type { Admin } from "../admin.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import { topicExists } from "../lookups.ts";
@@ -169,16 +168,6 @@ export class Originals {
 function hasTransaction(batches: Uint8Array): boolean {
   for (let at = 0; hasBatch(batches, at); at += batchBytes(batches, at)) if (isTransactional(batches, at)) return true;
   return false;
-}
-
-export async function mayRead(admin: Admin, topic: string): Promise<boolean> {
-  try {
-    await requireTopicRight(admin, "read", topic);
-    return true;
-  } catch (error) {
-    if (!(error instanceof DeniedFailure)) throw error;
-    return false;
-  }
 }
 
 /** Returns the content to show, which is the dead letter's own if `contentOf` has returned a reason. */

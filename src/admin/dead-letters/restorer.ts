@@ -1,10 +1,10 @@
-import { partitionForKey } from "../../core/base/partitioner.ts";
 import type { TopicPartition } from "../../core/base/topic-partition.ts";
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { requireTopicRight } from "../access/topic-rights.ts";
 import type { Admin } from "../admin.ts";
 import { errorFailure } from "../error-failure.ts";
+import { KeyPlacement } from "../records/key-placement.ts";
 import { internalContents } from "../topics/internal-contents.ts";
 import { isTopicName } from "../topics/topic-spec.ts";
 import { originDoubt } from "./context.ts";
@@ -34,6 +34,7 @@ export class Restorer {
   private readonly originals: Originals;
   private readonly warn: (text: string) => void;
   private readonly partitionCounts = new Map<string, number>();
+  private readonly placements = new Map<string, KeyPlacement>();
   private readonly writable = new Set<string>();
 
   constructor(admin: Admin, originals: Originals, warn: (text: string) => void) {
@@ -67,7 +68,9 @@ export class Restorer {
     const failed = { key, value, headers };
     const record = correction === undefined ? failed : await corrected(failed, topic, correction, this.warn);
     if (original !== null && original < count) return { topic, partition: original, letter, content, record };
-    const partition = key === null ? dead.partition % count : partitionForKey(key, count);
+    const placement = this.placements.get(topic) ?? new KeyPlacement(this.admin, topic);
+    this.placements.set(topic, placement);
+    const partition = key === null ? dead.partition % count : await placement.hashed(key, count);
     return { topic, partition, isHashed: key !== null && count > 1, letter, content, record };
   }
 

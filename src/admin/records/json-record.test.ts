@@ -63,6 +63,11 @@ test("non-string keys, values and headers become JSON text that preserves number
     ["a", "[1,2.0]"],
     ["a", "false"],
   ]);
+  assert.deepEqual(headersOf('{"b":"x","1":"y","b":"z"}'), [
+    ["b", "x"],
+    ["1", "y"],
+    ["b", "z"],
+  ]);
   assert.deepEqual([headersOf("{}"), headersOf("[]"), headersOf("null")], [[], [], []]);
   // A user's JSON object may have a field `text`, as values in the console's export do.
   assert.equal(text(read('{"value":{"text":"hello","user":"bob"}}').value), '{"text":"hello","user":"bob"}');
@@ -86,7 +91,9 @@ test("an invalid record is rejected with an explanation", () => {
     ['{"value":{"base64":"%"}}', /value contains invalid Base64/],
     ['{"value":"x","headers":7}', /"headers" must be an object or an array/],
     ['{"value":"x","headers":[{"value":"y"}]}', /a header has no key/],
-    ['{"value":"x","timestamp":"noon"}', /"timestamp" must be a whole number/],
+    ['{"value":"x","headers":[{"key":"a","val":"y"}]}', /a header has the field "val"/],
+    ['{"value":"x","value":"y"}', /"value" repeats/],
+    ['{"value":"\\ud83e"}', /half of a surrogate pair/],
   ] as const)
     assert.throws(() => read(line), why, line);
 });

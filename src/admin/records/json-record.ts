@@ -1,6 +1,6 @@
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { Failure, messageOf } from "../../runtime/failure.ts";
-import { parseMembers } from "../../schemas/json-text.ts";
+import { listMembers, parseMembers } from "../../schemas/json-text.ts";
 
 /**
  * The parts of JSON records that were ignored: a count of the timestamps, and the names of unknown
@@ -17,6 +17,12 @@ const FIELDS: ReadonlySet<string> = new Set([
   ...["topic", "partition", "offset", "timestamp", "exactTimestamp", "key", "value", "headers", "crc"],
   ...["decodedKey", "decodedValue", "ambiguity"],
 ]);
+const KCAT_FIELDS: ReadonlySet<string> = new Set([
+  ...["topic", "partition", "offset", "tstype", "ts", "broker", "key", "payload", "headers"],
+  ...["key_schema_id", "value_schema_id"],
+]);
+/** `number` is in the console's export. */
+const HEADER_FIELDS: ReadonlySet<string> = new Set(["key", "value", "number"]);
 
 /**
  * Converts a JSON object in UTF-8 to a record. The object may come from `consume --json`, from the console's
@@ -27,24 +33,36 @@ const FIELDS: ReadonlySet<string> = new Set([
 export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): RecordInput {
   const text = utf8.decode(bytes);
   const found = parseJson(text);
-  if (isKcatEnvelope(found)) return parseKcatRecord(found, text);
+  if (isKcatEnvelope(found)) return parseKcatRecord(found, text, ignored);
   if (typeof found !== "object" || found === null || Array.isArray(found) || !("value" in found))
     throw new Failure(
       'invalid record, because "value" is missing. `consume --json` shows the format.',
       "To send each JSON value as a whole, use --input json-values.",
     );
   const { key = null, value, headers = null, timestamp } = found as Record<string, unknown>;
-  if (timestamp !== undefined && !Number.isInteger(timestamp)) throw new Failure('"timestamp" must be a whole number.');
-  const hasTime = Number.isSafeInteger(timestamp) && (timestamp as number) >= 0;
-  if (timestamp !== undefined && !hasTime) ignored.timestamps++;
-  for (const name of Object.keys(found)) if (!FIELDS.has(name)) ignored.fields.add(name);
+  checkFields(found, text, FIELDS, ignored);
   const originalText = (name: string) => () => parseMembers(text).get(name) as string;
   return {
     key: fieldBytes("key", key, originalText("key")),
     value: fieldBytes("value", value, originalText("value")),
     headers: parseHeaders(headers, originalText("headers")),
-    ...(hasTime ? { timestamp: timestamp as number } : {}),
+    ...parseTimestamp(timestamp, ignored),
   };
+}
+
+function parseTimestamp(timestamp: unknown, ignored: IgnoredInput): Pick<RecordInput, "timestamp"> {
+  if (Number.isSafeInteger(timestamp) && (timestamp as number) >= 0) return { timestamp: timestamp as number };
+  if (timestamp !== undefined) ignored.timestamps++;
+  return {};
+}
+
+/** Collects the unknown fields. Throws a `Failure` if a field repeats, because `JSON.parse` keeps only the last. */
+function checkFields(found: object, text: string, known: ReadonlySet<string>, ignored: IgnoredInput): void {
+  const names = Object.keys(found);
+  for (const name of names) if (!known.has(name)) ignored.fields.add(name);
+  const written = listMembers(text).map(([name]) => name);
+  if (written.length > names.length)
+    throw new Failure(`the field ${JSON.stringify(written.find((name, at) => written.indexOf(name) < at))} repeats.`);
 }
 
 /** Returns whether JSON is meant as a record rather than as its value, even if it lacks "value". */
@@ -66,16 +84,15 @@ function isKcatEnvelope(found: unknown): found is Record<string, unknown> {
   return !("value" in object) && ["payload", "partition", "offset"].every((name) => name in object);
 }
 
-function parseKcatRecord(
-  { key = null, payload, headers = null, ts }: Record<string, unknown>,
-  text: string,
-): RecordInput {
+function parseKcatRecord(found: Record<string, unknown>, text: string, ignored: IgnoredInput): RecordInput {
+  const { key = null, payload, headers = null, ts } = found;
+  checkFields(found, text, KCAT_FIELDS, ignored);
   const originalText = (name: string) => () => parseMembers(text).get(name) as string;
   return {
     key: fieldBytes("key", key, originalText("key")),
     value: fieldBytes("payload", payload, originalText("payload")),
     headers: Array.isArray(headers) ? parseKcatHeaders(headers) : parseHeaders(headers, originalText("headers")),
-    ...(Number.isSafeInteger(ts) && (ts as number) >= 0 ? { timestamp: ts as number } : {}),
+    ...parseTimestamp(ts, ignored),
   };
 }
 
@@ -86,7 +103,10 @@ function parseKcatHeaders(words: readonly unknown[]): NonNullable<RecordInput["h
     const [name, value] = [words[at], words[at + 1]];
     if (typeof name !== "string" || (typeof value !== "string" && value !== null))
       throw new Failure('"headers" must alternate names and values, as `kcat -J` writes them.');
-    headers.push({ key: Buffer.from(name), value: value === null ? null : Buffer.from(value) });
+    headers.push({
+      key: textBytes("a header's key", name),
+      value: value === null ? null : textBytes("a header's value", value),
+    });
   }
   return headers;
 }
@@ -109,13 +129,9 @@ function parseHeaders(headers: unknown, originalText: () => string): NonNullable
   if (headers === null) return [];
   if (typeof headers !== "object") throw new Failure('"headers" must be an object or an array.');
   if (!Array.isArray(headers))
-    return Object.entries(headers).map(([name, value]) => ({
-      key: Buffer.from(name),
-      value: fieldBytes(
-        `header ${JSON.stringify(name)}`,
-        value,
-        () => parseMembers(originalText()).get(name) as string,
-      ),
+    return listMembers(originalText()).map(([name, json]) => ({
+      key: textBytes("a header's key", name),
+      value: fieldBytes(`header ${JSON.stringify(name)}`, JSON.parse(json), () => json),
     }));
   return headers.map((header: unknown, at) => {
     const { key = null, value = null } = Object(header) as Record<string, unknown>;
@@ -123,6 +139,9 @@ function parseHeaders(headers: unknown, originalText: () => string): NonNullable
       parseMembers(parseMembers(originalText()).get(String(at)) as string).get(name) as string;
     const name = fieldBytes("a header's key", key, member("key"));
     if (name === null) throw new Failure("a header has no key.");
+    const unknown = Object.keys(Object(header)).find((each) => !HEADER_FIELDS.has(each));
+    if (unknown !== undefined)
+      throw new Failure(`a header has the field ${JSON.stringify(unknown)}, but may have only "key" and "value".`);
     return { key: name, value: fieldBytes("a header's value", value, member("value")) };
   });
 }
@@ -133,7 +152,7 @@ function parseHeaders(headers: unknown, originalText: () => string): NonNullable
  */
 function fieldBytes(subject: string, field: unknown, originalText: () => string): Uint8Array | null {
   if (field === null) return null;
-  if (typeof field === "string") return Buffer.from(field);
+  if (typeof field === "string") return textBytes(subject, field);
   const names = Object.keys(Object(field)).join();
   if (names === "base64") {
     const { base64 } = field as { base64: unknown };
@@ -148,6 +167,11 @@ function fieldBytes(subject: string, field: unknown, originalText: () => string)
     if (typeof hex === "string" && /^([\da-f]{2})*$/i.test(hex)) return new Uint8Array(Buffer.from(hex, "hex"));
   }
   return Buffer.from(originalText());
+}
+
+function textBytes(subject: string, text: string): Uint8Array {
+  if (text.isWellFormed()) return Buffer.from(text);
+  throw new Failure(`${subject} contains half of a surrogate pair, which UTF-8 cannot encode.`);
 }
 
 function isBase64(text: string): boolean {

@@ -9,6 +9,7 @@ import type { RecordPorts } from "../client/client-runtime.ts";
 import { METADATA_REFRESH_MS } from "../client/metadata-refresh.ts";
 import { ThrottledFailure } from "../client/throttle.ts";
 import { failureCode } from "../error-failure.ts";
+import type { PlacedRecord } from "./key-placement.ts";
 import {
   initProducerId,
   type ProduceResult,
@@ -47,6 +48,8 @@ export interface SenderOptions {
    * `acks`.
    */
   readonly transaction?: ProducerTransaction;
+  /** Chooses partitions for the records of each `send`. The others are placed as by Kafka's own producer. */
+  place?(records: readonly PlacedRecord[], partitions: number): Promise<readonly PlacedRecord[]>;
   /** Producer id to use instead of requesting one. Senders that share it cannot write a batch twice. */
   readonly producerId?: number;
   /**
@@ -136,11 +139,11 @@ export class RecordSender {
 
   /**
    * Sends records and returns the acknowledged batches. Unless a record has a partition, its key
-   * determines that, as in Kafka's own producer. All records without a key go to the same partition, which changes with
-   * each call.
+   * determines that. All records without a key go to the same partition, which changes with each call.
    */
-  async send(records: readonly (RecordInput & { readonly partition?: number })[]): Promise<SentBatch[]> {
+  async send(given: readonly PlacedRecord[]): Promise<SentBatch[]> {
     await this.refresh();
+    const records = (await this.options.place?.(given, this.leaders.length)) ?? given;
     const byPartition = new Map<number, RecordInput[]>();
     const sticky = this.sticky++ % this.leaders.length;
     for (const record of records) {

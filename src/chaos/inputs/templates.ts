@@ -1,7 +1,6 @@
 // Puts ids into input records, and finds them again in outputs.
 
-import { crc32 } from "node:zlib";
-import { partitionForKey } from "../../core/base/partitioner.ts";
+import { PARTITIONERS } from "../../admin/records/partitioners.ts";
 
 /** The first id. All ids have nine digits, so that they fit an int32 and stand out in any output. */
 export const FIRST_ID = 731_000_001;
@@ -29,15 +28,10 @@ export function chooseKeys(template: string): number[] {
   const byPartition: number[][] = [[], []];
   for (let key = 1; key <= MAX_KEY_NUMBER; key++) {
     const bytes = Buffer.from(render(template, FIRST_ID, key));
-    const [partition, ...others] = [partitionForKey(bytes, PARTITIONS), crc32(bytes) % PARTITIONS, fnv1a(bytes) & 1];
+    const [partition, ...others] = Object.values(PARTITIONERS).map((hash) => hash(bytes, PARTITIONS));
     if (others.every((other) => other === partition) && byPartition[partition].length < 2)
       byPartition[partition].push(key);
     if (byPartition.flat().length === KEYS) return byPartition.flat();
   }
   return [1, 2, 3, 4];
-}
-
-/** The hash of sarama's and kafka-go's partitioners. Java uses murmur2, and librdkafka CRC-32. */
-function fnv1a(bytes: Uint8Array): number {
-  return bytes.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5);
 }

@@ -1,4 +1,5 @@
 import { Command, Option } from "commander";
+import { PARTITIONER_NAMES, type Partitioner } from "../../admin/records/partitioners.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import type { CellOptions } from "../input/csv-fields.ts";
 import { DECIMAL_MARKS } from "../input/csv-numbers.ts";
@@ -26,6 +27,11 @@ export interface ProduceOptions extends CommonOptions, RegistryChoice, CellOptio
   readonly keySeparator?: string;
   readonly separator?: string;
   readonly skipColumn: string[];
+  readonly skipField: string[];
+  readonly headerLine?: number;
+  readonly newTimestamps?: boolean;
+  readonly acceptExpiry?: boolean;
+  readonly partitioner?: Partitioner;
   readonly encoding?: string;
   readonly header: string[];
   readonly partition?: number;
@@ -33,6 +39,8 @@ export interface ProduceOptions extends CommonOptions, RegistryChoice, CellOptio
   readonly tombstone?: boolean;
   readonly compression: keyof typeof CODECS;
   readonly input: InputFormat;
+  /** Whether the user gave --input, and so has confirmed that unusual text is meant as lines. */
+  readonly isInputChosen: boolean;
   readonly keyFormat: KeyFormat;
   readonly acks: keyof typeof ACKS;
   readonly transactionalId?: string;
@@ -70,10 +78,23 @@ export function define(): Command {
     )
     .option(
       "--skip-column <name>",
-      "leave this column of --input csv out of the values; repeatable",
+      "leave this column of --input csv out of the values, by name or else by number; repeatable",
       each(nonEmpty("--skip-column")),
       [],
     )
+    .option(
+      "--header-line <number>",
+      "line of the header in --input csv; the lines above it are left out (default: detected)",
+      wholeNumber("--header-line", 1, 1_000_000),
+    )
+    .option(
+      "--skip-field <name>",
+      "leave out this unknown field of the records in --input json; repeatable",
+      each(nonEmpty("--skip-field")),
+      [],
+    )
+    .option("--new-timestamps", "with --input json, use the current time instead of the records' timestamps")
+    .option("--accept-expiry", "with --input json, also send records that are older than the topic's retention")
     .addOption(
       new Option("--decimal-mark <mark>", "decimal mark of a table with --schema (default: detected)").choices(
         DECIMAL_MARKS,
@@ -116,6 +137,12 @@ export function define(): Command {
       "send to this partition (default: chosen by the key)",
       wholeNumber("--partition", 0, 1_000_000),
     )
+    .addOption(
+      new Option(
+        "--partitioner <hash>",
+        "hash the keys as Java, librdkafka or sarama does (default: as the topic's records show)",
+      ).choices(PARTITIONER_NAMES),
+    )
     .option("--keep-partitions", "with --input json, send each record to the partition that it names")
     .option("--tombstone", "send --key without a value, which deletes the key from a compacted topic")
     .option(
@@ -136,12 +163,14 @@ export function define(): Command {
       "after",
       `
 Text: each line is a value, and its bytes stay unchanged. Lines end with LF or CR LF. Blank lines at the end are ignored.
+Input that looks like indented JSON, a binary file or lines that end with CR is sent only with an explicit --input text.
 JSON: objects with "value" and optionally "key", "headers" and "timestamp", one after the other or in one array. \`consume --json\`, \`kcat -J\`
 and the console's export write them. Keys, values and headers that are not strings become JSON text.
 JSON values: each value, or each item of an array, is the value of a record. It may be indented. With --schema, text is read in this way too.
 CSV: each row becomes a JSON object with the names from the header. Its values are strings or, with --schema, have the types of the fields.
 The separator and a title above the header are recognized.
 Encoding: input with --encoding or a UTF-16 byte order mark is converted to UTF-8. Other JSON and CSV must be UTF-8.
+Keys: a record goes to the partition that has its key, whichever client wrote the topic. That needs Read on the topic.
 A file (< FILE) is checked before its first record is sent.
 --json prints {"topic","partition","offset","records"} for each batch. With --acks 0, offset is null.
 
@@ -149,12 +178,13 @@ Examples:
   holdfast produce orders "first" "second"
   echo 'alice:{"n":1}' | holdfast produce orders --key-separator : --header source=shell
   holdfast produce customers --input csv --key id --dry-run < customers.csv
-  holdfast consume orders --from-beginning --isolation read_committed --json | holdfast produce copy --input json
+  holdfast consume orders --from-beginning --json | holdfast produce copy --input json
   holdfast produce orders --schema orders-value '{"id":1}'
   holdfast produce prices --key EURUSD --tombstone
   holdfast produce payments --transactional-id billing < payments.txt`,
     )
-    .action(async (topic: string, values: string[], options: ProduceOptions) => {
+    .action(async (topic: string, values: string[], given: ProduceOptions, command: Command) => {
+      const options = { ...given, isInputChosen: command.getOptionValueSource("input") !== "default" };
       checkCombinations(values, options);
       const { produce } = await import("../input/produce-run.ts");
       await produce(topic, values, options);
@@ -176,6 +206,13 @@ function checkCombinations(values: readonly string[], options: ProduceOptions): 
   if (tombstone && (options.key === undefined || values.length > 0)) problem = "--tombstone needs --key and no value.";
   else if (options.keepPartitions && (input !== "json" || options.partition !== undefined))
     problem = "--keep-partitions needs --input json, and cannot be combined with --partition.";
+  else if (options.partitioner !== undefined && (options.keepPartitions || options.partition !== undefined))
+    problem = "--partitioner cannot be combined with --partition or --keep-partitions.";
+  else if ((options.skipField.length > 0 || options.newTimestamps || options.acceptExpiry) && input !== "json")
+    problem = "--skip-field, --new-timestamps and --accept-expiry need --input json.";
+  else if (options.headerLine !== undefined && input !== "csv") problem = "--header-line needs --input csv.";
+  else if (input === "text" && options.key !== undefined && options.keySeparator !== undefined)
+    problem = "--key and --key-separator cannot be combined, because each sets the key.";
   else if (options.transactionalId !== undefined && acks !== "all")
     problem = `--transactional-id needs --acks all, not ${acks}.`;
   else if (options.keySchema !== undefined && options.keyFormat !== "text")

@@ -18,6 +18,8 @@ export interface TableContext extends CellOptions {
   readonly separator: string;
   /** Index of the column with the keys, which need not be a field; −1 if there is none. */
   readonly keyIndex: number;
+  /** Line number of the header, if the user gave it. */
+  readonly headerLine?: number;
   onNote(text: string): void;
 }
 
@@ -29,8 +31,6 @@ const TIME_KINDS = ["date", "instant", "local", "time"] as const;
 
 /** Converts the rows of a table to the JSON that a schema expects. */
 export class CsvFields {
-  /** Whether the schema has fields, and each of them has a column. */
-  readonly isComplete: boolean;
   /** The field of each column; undefined if the column is left out. */
   private readonly fields: readonly (FieldOutline | undefined)[];
   private readonly quotesNumbers: boolean;
@@ -43,11 +43,10 @@ export class CsvFields {
   /** Throws a `Failure` if the columns do not fit the fields. A name is null if its column is skipped. */
   constructor(names: readonly (string | null)[], outline: Outline, context: TableContext) {
     this.fields = fieldsOf(names, outline, context);
-    this.isComplete = outline.fields.length > 0 && outline.fields.every((each) => this.fields.includes(each));
     this.onNote = context.onNote;
     this.quotesNumbers = outline.takesQuotedNumbers;
     // Where the comma is the decimal mark, spreadsheets use another separator.
-    this.numbers = new CsvNumbers(context.decimalMark, (text) => context.separator !== "," && context.onNote(text));
+    this.numbers = new CsvNumbers(context.decimalMark, context.separator === ",");
     this.times = new CsvTimes(context.dateOrder, context.timeZone, (text) => this.noteOnce("year", text));
     this.serials = new CsvSerials(context.dateSystem, (column, text) => this.noteOnce(`count of ${column}`, text));
   }
@@ -117,7 +116,7 @@ function plain(name: string): string {
 function fieldsOf(
   names: readonly (string | null)[],
   outline: Outline,
-  { keyIndex, onNote }: TableContext,
+  context: TableContext,
 ): (FieldOutline | undefined)[] {
   const fields = names.map((name) => (name === null ? undefined : fieldFor(name, names, outline)));
   for (const [at, field] of fields.entries())
@@ -127,32 +126,34 @@ function fieldsOf(
         "Leave one out with --skip-column.",
         ExitCode.usage,
       );
-  const unknown = names.filter((name, at) => name !== null && fields[at] === undefined && at !== keyIndex);
+  const unknown = names.filter((name, at) => name !== null && fields[at] === undefined && at !== context.keyIndex);
   if (unknown.length === 0) {
-    noteUndeclared(fields, outline, onNote);
+    checkUndeclared(fields, outline, context);
     return fields;
   }
   const unfilled = outline.fields.filter((each) => !fields.includes(each)).map(({ name }) => name);
-  // The column may be meant for a field that has none, whose value would then be lost.
-  if (unfilled.length > 0 || outline.fields.length === 0)
-    throw new Failure(
-      `the schema has no field for the column ${unknown[0]}${unfilled.length > 0 ? `, and the table has no column for ${unfilled.join(", ")}` : ""}.`,
-      `Rename the column, or leave it out with --skip-column ${JSON.stringify(unknown[0])}.`,
-      ExitCode.usage,
-    );
-  onNote(`Left out, because the schema has no such field: ${unknown.join(", ")}.`);
-  return fields;
+  throw new Failure(
+    `the schema has no field for the column ${unknown[0]}${unfilled.length > 0 ? `, and the table has no column for ${unfilled.join(", ")}` : ""}.`,
+    `Rename the column, or accept the loss with ${unknown.map((name) => `--skip-column ${JSON.stringify(name)}`).join(" ")}.`,
+    ExitCode.usage,
+  );
 }
 
 /** An open JSON Schema takes any column, so a misspelled name or a missing header would go unnoticed. */
-function noteUndeclared(
+function checkUndeclared(
   fields: readonly (FieldOutline | undefined)[],
   outline: Outline,
-  onNote: (text: string) => void,
+  { headerLine, onNote }: TableContext,
 ): void {
   const others = fields.flatMap((each) => (each === undefined || outline.fields.includes(each) ? [] : each.name));
   const unfilled = outline.fields.filter((each) => !fields.includes(each)).map(({ name }) => name);
   if (others.length === 0 || unfilled.length === 0) return;
+  if (unfilled.length === outline.fields.length && headerLine === undefined)
+    throw new Failure(
+      `this should be the header, but it names none of the fields ${unfilled.join(", ")}. If it is data, it would be lost.`,
+      "Add a line with the column names, or confirm this one with --header-line.",
+      ExitCode.usage,
+    );
   onNote(`The schema does not declare ${others.join(", ")}, and the table has no column for ${unfilled.join(", ")}.`);
 }
 

@@ -38,13 +38,15 @@ const CARRIAGE_RETURN = 13;
  * fields. Failing that, rows with only one non-empty cell are titles, and the
  * first row with several non-empty cells is the header, provided that the next row has the same
  * number of cells. Returns null if more bytes are needed or the file has no rows. Throws a
- * `Failure` if the separator is ambiguous, or if the title may be the name of a single column.
+ * `Failure` if the separator is ambiguous, or if the title may be the name of a single column. `givenLine`
+ * is the header's line number, if the user has chosen it.
  */
 export function detectLayout(
   bytes: Buffer,
   isLastChunk: boolean,
   separator: string | null,
   clues?: HeaderClues,
+  givenLine?: number,
 ): CsvLayout | null {
   const end = isLastChunk
     ? bytes.length
@@ -54,18 +56,22 @@ export function detectLayout(
   const [named = "", fileSeparator = null] =
     /^"?sep=(.)"?(?:\r\n|\n|\r)/i.exec(lines.subarray(0, 16).toString("latin1")) ?? [];
   const givenSeparator = separator ?? fileSeparator;
+  const firstLine = givenLine ?? (named === "" ? 1 : 2);
+  const start = startOfLine(lines, firstLine);
   const splits = (givenSeparator === null ? SEPARATORS : [givenSeparator]).map((each) => ({
     separator: each,
-    rows: firstRows(lines.subarray(named.length), each),
+    rows: firstRows(lines.subarray(start), each),
   }));
-  const byFields = clues && tableByFields(splits, clues, isLastChunk);
+  const byFields = clues && givenLine === undefined ? tableByFields(splits, clues, isLastChunk) : undefined;
   const found: (Pick<Table, "separator"> & Partial<Table> & { readonly header: Row }) | null =
     byFields === undefined
-      ? chooseTable(splits.map((each) => tableFor(each.separator, each.rows, isLastChunk)))
+      ? chooseTable(splits.map((each) => tableFor(each.separator, each.rows, isLastChunk, givenLine !== undefined)))
       : byFields;
+  if (givenLine !== undefined && (found === null ? isLastChunk : found.header.line > 1))
+    throw new Failure(`--header-line ${givenLine}: the input has no header in that line.`);
   if (found === null) return null;
   const { header } = found;
-  const headerLine = header.line + (named === "" ? 0 : 1);
+  const headerLine = header.line + firstLine - 1;
   const isSpaced = header.cells.length > 1 && header.cells.slice(1).every((name) => name.startsWith(" "));
   // In prose, a space follows commas and semicolons. A header without rows is just as unlikely.
   if (givenSeparator === null && found.followsTitle && (isSpaced || !found.hasRows))
@@ -75,13 +81,21 @@ export function detectLayout(
     );
   return {
     separator: found.separator,
-    headerOffset: named.length + header.at,
+    headerOffset: start + header.at,
     headerLine,
     wideTitles: splits
       .flatMap((each) => (each.separator === found.separator ? each.rows : []))
       .filter(({ line, cells }) => line < header.line && countFilled(cells) > 1).length,
     isSpaced,
   };
+}
+
+/** Returns the position at which a line begins; the end of `bytes` if they have fewer lines. */
+function startOfLine(bytes: Buffer, line: number): number {
+  let at = 0;
+  for (let current = 1; current < line && at < bytes.length; at++)
+    if (bytes[at] === LINE_FEED || (bytes[at] === CARRIAGE_RETURN && bytes[at + 1] !== LINE_FEED)) current++;
+  return at;
 }
 
 interface Row {
@@ -138,9 +152,11 @@ interface Table {
   readonly lastLine: number;
 }
 
-function tableFor(separator: string, rows: readonly Row[], isLastChunk: boolean): Table {
+function tableFor(separator: string, rows: readonly Row[], isLastChunk: boolean, isHeaderFirst: boolean): Table {
   const filled = rows.filter(({ cells }) => countFilled(cells) > 0);
-  const at = filled.findIndex(({ cells }) => countFilled(cells) > 1);
+  const at = filled.findIndex(({ cells }, index) =>
+    isHeaderFirst ? index === 0 && cells.length > 1 : countFilled(cells) > 1,
+  );
   const [header = null, nextRow] = at < 0 ? [] : filled.slice(at);
   const above = header === null ? [] : (rows[rows.indexOf(header) - 1]?.cells ?? []);
   return {

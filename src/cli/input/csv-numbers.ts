@@ -15,16 +15,17 @@ const ADVICE = "Name the table's decimal mark: --decimal-mark . or --decimal-mar
 /** Reads the numbers of a table. Cells such as 12,5 reveal the decimal mark, which cells such as 1,234 need. */
 export class CsvNumbers {
   private readonly given: DecimalMark | undefined;
-  private readonly onAssumption: (text: string) => void;
+  /** Whether 1.234 has a decimal point unless other cells show otherwise. */
+  private readonly assumesPoint: boolean;
   private readonly seen = new Set<DecimalMark>();
   /** The first cell that either mark could have explained, and the mark with which it was read. */
   private assumed: { readonly text: string; readonly mark: DecimalMark } | undefined;
   /** The first currency symbol of each column. */
   private readonly currencies = new Map<string, string>();
 
-  constructor(given: DecimalMark | undefined, onAssumption: (text: string) => void) {
+  constructor(given: DecimalMark | undefined, assumesPoint: boolean) {
     this.given = given;
-    this.onAssumption = onAssumption;
+    this.assumesPoint = assumesPoint;
   }
 
   /** Returns the cell as a JSON number; undefined if it is not a number. Throws a `Failure` if it is ambiguous. */
@@ -62,9 +63,8 @@ export class CsvNumbers {
       this.assumed ??= { text, mark: this.seen.has(".") ? "." : "," };
       return this.seen.has(".") ? withPoint : withComma;
     }
-    if (this.seen.size > 0 || isInteger || text.includes(","))
+    if (this.seen.size > 0 || !this.assumesPoint || isInteger || text.includes(","))
       throw new Failure(`${what}, which may be ${withPoint} or ${withComma}.`, ADVICE, ExitCode.usage);
-    if (this.assumed === undefined) this.onAssumption(`${what}. If that means ${withComma}, use --decimal-mark ,`);
     this.assumed ??= { text, mark: "." };
     return withPoint;
   }

@@ -14,6 +14,8 @@ import { type KeyFormat, keyBytes } from "./number-keys.ts";
 export interface CsvOptions extends CellOptions {
   /** Names of the columns to leave out of the values. */
   readonly skippedColumns?: readonly string[];
+  /** Line number of the header; undefined to detect it. */
+  readonly headerLine?: number;
   /** Outline of the values' schema, if they have one. */
   readonly outline?: Outline;
   /** Returns whether the keys have a schema that takes this JSON. */
@@ -57,6 +59,7 @@ export async function* recordsOfCsv(
         isLastChunk,
         format.separator,
         clues,
+        format.headerLine,
       );
       if (layout === null) {
         if (start.length > format.maxBytes)
@@ -85,7 +88,7 @@ class Columns {
   private keyIndex = -1;
   /** Whether this is the console's table of records, whose cells may be marked as text. */
   private isCopiedTable = false;
-  /** Indexes of the columns that have no name, and have been empty so far. */
+  /** Indexes of the columns that have no name, and must therefore be empty. */
   private unnamed: readonly number[] = [];
 
   constructor(layout: CsvLayout, format: CsvFormat) {
@@ -116,11 +119,14 @@ class Columns {
     const names = cells.map((name) => name.trim());
     // Spreadsheets may write additional empty columns at the end.
     while (names.at(-1) === "") names.pop();
-    this.unnamed = names.flatMap((name, at) => (name === "" ? at : []));
+    const skipped = (format.skippedColumns ?? []).map((column) =>
+      isColumnNumber(column, names) ? Number(column) - 1 : columnIndex("--skip-column", column, names),
+    );
+    this.unnamed = names.flatMap((name, at) => (name === "" && !skipped.includes(at) ? at : []));
     if (this.unnamed.length > 0 && format.outline === undefined)
       throw new Failure(
         `column ${this.unnamed[0] + 1} has no name in the header: ${names.join(layout.separator)}.`,
-        "Add a name.",
+        unnamedAdvice(this.unnamed[0]),
       );
     const repeated = names.find((name, at) => name !== "" && names.indexOf(name) !== at);
     if (repeated !== undefined)
@@ -136,8 +142,11 @@ class Columns {
     this.isCopiedTable = names.join() === RECORD_COLUMNS.join();
     const split = names.length === 1 ? "" : `, separated by ${separatorName(layout.separator)}`;
     format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.filter(Boolean).join(", ")}.`);
-    if (layout.wideTitles > 0) format.onNote(`Left out ${counted(layout.wideTitles, "row")} above the header.`);
-    const skipped = (format.skippedColumns ?? []).map((name) => columnIndex("--skip-column", name, names));
+    if (layout.wideTitles > 0)
+      throw new Failure(
+        `this seems to be the header, but ${counted(layout.wideTitles, "row")} with several cells above it would be lost.`,
+        `To leave out the lines above it, use --header-line ${layout.headerLine}.`,
+      );
     const kept = names.map((name, at) => (name === "" || skipped.includes(at) ? null : name));
     if (format.outline === undefined) this.toJson = textObjects(kept);
     else {
@@ -147,24 +156,20 @@ class Columns {
         keyIndex: this.keyIndex,
       });
       this.toJson = (row) => {
-        this.checkUnnamed(row, fields.isComplete);
+        this.checkUnnamed(row);
         return fields.toJson(row);
       };
     }
   }
 
-  /** A table may have empty columns as margins, or row numbers. Other values may be meant for a field. */
-  private checkUnnamed(cells: readonly string[], hasAllFields: boolean): void {
-    for (const at of this.unnamed) {
-      if (cells[at].trim() === "") continue;
-      if (!hasAllFields)
-        throw new Failure(
-          `column ${at + 1} has the value ${JSON.stringify(abbreviate(cells[at]))}, but no name in the header.`,
-          "Add a name.",
-        );
-      this.format.onNote(`Left out, because it has no name: column ${at + 1}.`);
-      this.unnamed = this.unnamed.filter((each) => each !== at);
-    }
+  /** A table may have empty columns as margins. */
+  private checkUnnamed(cells: readonly string[]): void {
+    const at = this.unnamed.find((each) => cells[each].trim() !== "");
+    if (at !== undefined)
+      throw new Failure(
+        `column ${at + 1} has the value ${JSON.stringify(abbreviate(cells[at]))}, but no name in the header.`,
+        unnamedAdvice(at),
+      );
   }
 
   private toRecord(cells: readonly string[], names: readonly string[]): RecordInput {
@@ -186,6 +191,14 @@ class Columns {
     const record = { key, value: Buffer.from(this.toJson(cells)), headers: format.headers };
     return format.encode?.(record) ?? record;
   }
+}
+
+function unnamedAdvice(index: number): string {
+  return `Add a name, or leave the column out with --skip-column ${index + 1}.`;
+}
+
+function isColumnNumber(column: string, names: readonly string[]): boolean {
+  return !names.includes(column) && /^[1-9]\d*$/.test(column) && Number(column) <= names.length;
 }
 
 /** Returns a function that converts a row to an object of strings. It omits the columns whose name is null. */

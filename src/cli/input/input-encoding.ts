@@ -7,6 +7,8 @@ export type InputFormat = "text" | "json" | "json-values" | "csv";
 
 export interface EncodingOptions {
   readonly form: InputFormat;
+  /** Whether the user chose `form`. Text may then be any binary file. */
+  readonly isFormChosen?: boolean;
   /** Encoding that the user chose; null if none. A byte order mark takes precedence. */
   readonly encoding: string | null;
   /** Called with a message if a byte order mark selects UTF-16. */
@@ -15,6 +17,18 @@ export interface EncodingOptions {
 
 export const ENCODING_ADVICE =
   "Name the input's encoding with --encoding, such as windows-1252, shift_jis or utf-16le.";
+
+/** The first bytes of files that are not text, in Latin-1. */
+const SIGNATURES = Object.entries({
+  "Obj\x01": "an Avro container file",
+  "PAR1\x15": "a Parquet file",
+  "\x1f\x8b\x08": "compressed with gzip",
+  "\x28\xb5\x2f\xfd": "compressed with zstd",
+  "\xfd7zXZ": "compressed with xz",
+  "PK\x03\x04": "a ZIP archive, such as an .xlsx workbook",
+  "\xd0\xcf\x11\xe0": "an Office file, such as an .xls workbook",
+});
+const LONGEST_SIGNATURE = Math.max(...SIGNATURES.map(([signature]) => signature.length));
 
 const UTF8_MARK_BYTES = 3;
 const LINE_FEED = 10;
@@ -35,7 +49,10 @@ export async function* toUtf8(input: AsyncIterable<Uint8Array>, options: Encodin
     let bytes = chunk ?? EMPTY_BYTES;
     if (convert === null) {
       start = concatBytes([start, bytes]);
-      if (start.length < UTF8_MARK_BYTES && !isLastChunk) continue;
+      const first = String.fromCharCode(...start.subarray(0, LONGEST_SIGNATURE));
+      const mayBeSignature = SIGNATURES.some(([each]) => each.length > first.length && each.startsWith(first));
+      if ((start.length < UTF8_MARK_BYTES || mayBeSignature) && !isLastChunk) continue;
+      rejectBinaryFile(first, options);
       const marked = markedEncoding(start);
       convert = converterFor(marked, options);
       // UTF-16 without a mark can be valid UTF-8, and would then be stored with a zero byte next to each letter.
@@ -45,6 +62,13 @@ export async function* toUtf8(input: AsyncIterable<Uint8Array>, options: Encodin
     }
     yield* convert(bytes, isLastChunk);
   }
+}
+
+function rejectBinaryFile(first: string, { form, isFormChosen }: EncodingOptions): void {
+  const [, kind] = SIGNATURES.find(([signature]) => first.startsWith(signature)) ?? [];
+  if (kind === undefined || (form === "text" && isFormChosen)) return;
+  const asLines = form === "text" ? " To send its bytes, split at each LF, use --input text." : "";
+  throw new Failure(`The input is not text. It is ${kind}.`, `Convert it to lines, JSON or CSV first.${asLines}`);
 }
 
 function converterFor(marked: string | undefined, { form, encoding, onNote }: EncodingOptions): Convert {

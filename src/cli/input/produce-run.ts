@@ -2,6 +2,8 @@ import { requireTopicRight } from "../../admin/access/topic-rights.ts";
 import type { Admin } from "../../admin/admin.ts";
 import { recordPorts } from "../../admin/client/record-ports.ts";
 import { describeConfigs, type Resource } from "../../admin/configs.ts";
+import { topicExists } from "../../admin/lookups.ts";
+import type { PlacedRecord } from "../../admin/records/key-placement.ts";
 import type { ProducerTransaction } from "../../admin/records/producer-transaction.ts";
 import { RecordSender, type SentBatch } from "../../admin/records/record-sender.ts";
 import type { RecordSchemas } from "../../admin/registry/record-encoder.ts";
@@ -16,6 +18,7 @@ import { textOrBase64, withDecoded } from "../output/record-text.ts";
 import { withAdmin } from "../with-admin.ts";
 import { readChecked } from "./checked-input.ts";
 import type { LineLimits } from "./input-lines.ts";
+import { keyChooser } from "./key-chooser.ts";
 import { keyBytes } from "./number-keys.ts";
 import { recordsOf } from "./record-input.ts";
 import { type LineFormat, parseLineRecord } from "./record-lines.ts";
@@ -38,7 +41,16 @@ export async function produce(topic: string, values: readonly string[], options:
   await withAdmin(options, async (admin) => {
     const isInput = values.length === 0 && options.tombstone !== true;
     const limits = isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT;
-    const batches = readBatches(values, options, schemas, limits);
+    if (options.tombstone && !(await topicExists(admin, topic)))
+      throw new Failure(
+        `Topic ${topic} does not exist, so a tombstone would delete nothing.`,
+        "`holdfast topic list` shows the topics.",
+      );
+    const check =
+      options.input === "json"
+        ? await (await import("./import-check.ts")).importCheck(admin, topic, options)
+        : undefined;
+    const batches = readBatches(values, options, schemas, limits, check);
     const { transactionalId } = options;
     if (transactionalId !== undefined) return sendInTransaction(admin, topic, options, transactionalId, batches);
     const run = new ProduceRun(admin, topic, options, undefined);
@@ -170,6 +182,7 @@ class ProduceRun {
     const sender = new RecordSender(admin, topic, await recordPorts(), CODECS[compression], {
       acks: ACKS[acks],
       transaction,
+      place: keyChooser(admin, topic, this.options),
       onProblem: (problem) => this.reportProblem(problem),
       onSent: (batch) => this.countBatch(batch),
     });
@@ -213,11 +226,15 @@ function readBatches(
   options: ProduceOptions,
   schemas: RecordSchemas | undefined,
   limits: LineLimits,
+  check?: (record: PlacedRecord) => void,
 ): Batches {
   const format = toLineFormat(options);
   const newEncoder = (): ((record: RecordInput) => RecordInput) => {
     let count = 0;
-    return (record) => schemas?.encode(record, `record ${++count}`) ?? record;
+    return (record) => {
+      check?.(record);
+      return schemas?.encode(record, `record ${++count}`) ?? record;
+    };
   };
   if (options.tombstone) return [[newEncoder()({ key: format.key, value: null, headers: format.headers })]];
   const encoder = new TextEncoder();
@@ -232,6 +249,10 @@ function readBatches(
       separator: options.separator ?? null,
       keyColumn: options.key ?? null,
       skippedColumns: options.skipColumn,
+      skippedFields: options.skipField,
+      headerLine: options.headerLine,
+      hasNewTimestamps: options.newTimestamps,
+      isFormChosen: options.isInputChosen,
       decimalMark: options.decimalMark,
       dateOrder: options.dateOrder,
       dateSystem: options.dateSystem,
@@ -245,13 +266,14 @@ function readBatches(
   return options.dryRun ? read(process.stdin, false) : readChecked(read);
 }
 
-function toLineFormat({ input, key, keySeparator, keyFormat, header }: ProduceOptions): LineFormat {
+function toLineFormat({ input, key, keySeparator, keyFormat, keySchema, header }: ProduceOptions): LineFormat {
   const encoder = new TextEncoder();
   return {
     // In CSV input, the keys come from a column.
     key: key === undefined || input === "csv" ? null : keyBytes(encoder.encode(key), keyFormat),
     keySeparator: keySeparator === undefined ? null : encoder.encode(keySeparator),
     keyFormat,
+    hasJsonKeys: keySchema !== undefined,
     headers: header.map((word) => {
       const [name, value] = parseAssignment(word, "--header");
       return { key: encoder.encode(name), value: encoder.encode(value) };

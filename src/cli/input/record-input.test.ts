@@ -68,16 +68,57 @@ test("JSON may be indented, in an array or between blank lines, with or without 
   assert.deepEqual((await read('{"value":1}', null, { form: "json-values" })).values, ['{"value":1}']);
 });
 
-test("without a schema or --input, each line stays a record, and a note points out indented JSON", async () => {
-  const { values, notes } = await read('{\n"id":1\n}\n', null);
-  assert.deepEqual(values, ["{", '"id":1', "}"]);
-  assert.match(notes, /--input json-values/);
+test("indented JSON and lines that end with CR are sent as lines only on request", async () => {
+  for (const [text, problem, lines] of [
+    ['{\n"id":1\n}\n', /^line 1: .*--input json-values, or --input text/, ["{", '"id":1', "}"]],
+    ["a\rb\r", /^line 1: .*contains a CR.*--input text/, ["a\rb\r"]],
+    ["a\rb\r\nc\r\n", /^line 1: .*contains a CR/, ["a\rb", "c"]],
+  ] as const) {
+    const { values, error } = await read(text, null);
+    assert.deepEqual(values, []);
+    assert.match(error, problem);
+    assert.deepEqual((await read(text, null, { isFormChosen: true })).values, lines);
+  }
+  assert.deepEqual((await read("\x08\r\x01\n", null)).values, ["\x08\r\x01"], "binary data may contain a CR");
 });
 
-test("a CR alone stays in a line of text, with a note", async () => {
-  const { values, notes } = await read("a\rb\r\nc\r\n", null);
-  assert.deepEqual(values, ["a\rb", "c"]);
-  assert.match(notes, /Line 1 contains a CR/);
+test("a binary file is named as such, however it arrives", async () => {
+  for (const [codec, form] of [
+    [ITEM, "text"],
+    [null, "text"],
+    [null, "csv"],
+  ] as const)
+    assert.match(
+      (await read(["Ob", "j", "\x01\x02"], codec, { form })).error,
+      /not text\. It is an Avro container file/,
+    );
+  assert.match((await read("PK\x03\x04", null, { form: "csv", isFormChosen: true })).error, /\.xlsx workbook/);
+  assert.deepEqual((await read("PK\x03\x04", null, { isFormChosen: true })).values, ["PK\x03\x04"]);
+  assert.deepEqual((await read("Obj", null)).values, ["Obj"]);
+});
+
+test("a key separator within a JSON key does not split the line", async () => {
+  const format = { key: null, keySeparator: Buffer.from(":"), keyFormat: "text", headers: [] } as const;
+  const lines = '{"a": {"b":"}:ü"}}:1\n{a:b}:2\n"c:d":3\n';
+  assert.deepEqual((await read(lines, null, { format })).values, ["1", "b}:2", 'd":3']);
+  assert.deepEqual((await read(lines, null, { format: { ...format, hasJsonKeys: true } })).values, ["1", "b}:2", "3"]);
+  assert.match((await read('{"a":1}', null, { format })).error, /separator ":" is missing after the JSON key/);
+});
+
+test("a JSON record loses no field or timestamp unless an option accepts that", async () => {
+  const records = (text: string, given = {}) => read(text, null, { form: "json", ...given });
+  const reading = '{"value":1}\n{"value":4.5,"unit":"kg"}';
+  assert.match(
+    (await records(reading)).error,
+    /^line 2: the field "unit" would be lost.*json-values.*--skip-field "unit"/,
+  );
+  assert.deepEqual((await records(reading, { skippedFields: ["unit"] })).values, ["1", "4.5"]);
+  assert.match((await records('{"payload":"a","partition":0,"offset":0,"unit":1}')).error, /"unit" would be lost/);
+  for (const timestamp of ["-1", "1797531652521813019", '"noon"', "1.5"]) {
+    const text = `{"value":1,"timestamp":${timestamp}}`;
+    assert.match((await records(text)).error, /^line 1: the timestamp would be lost.*--new-timestamps/);
+    assert.deepEqual((await records(text, { hasNewTimestamps: true })).values, ["1"]);
+  }
 });
 
 test("an array is one value if the schema takes it as such", async () => {
@@ -141,11 +182,15 @@ test("a cell stays a string if its field takes strings", async () => {
   assert.deepEqual(values, ['{"a":"5","b":""}']);
 });
 
-test("a column without a field is left out only if it cannot be meant for another field", async () => {
+test("a column without a field is left out only on request", async () => {
   const codec = avro({ id: "int", name: ["null", "string"] });
-  const extra = await csv("id,name,remark\n1,a,b\n", codec);
-  assert.deepEqual(extra.values, ['{"id":1,"name":"a"}']);
-  assert.match(extra.notes, /Left out.*remark/);
+  assert.match((await csv("id,name,remark\n1,a,b\n", codec)).error, /^line 1: .*--skip-column "remark"/);
+  assert.match((await csv(",id,name\n0,1,a\n", codec)).error, /^line 2: column 1 .* no name.*--skip-column 1/);
+  for (const each of [codec, null])
+    assert.deepEqual(
+      (await csv(",name\n0,a\n", each && avro({ name: "string" }), { skippedColumns: ["1"], headerLine: 1 })).values,
+      ['{"name":"a"}'],
+    );
   assert.match(
     (await csv("id,nmae\n1,a\n", codec)).error,
     /^line 1: .* column nmae, .* no column for name.*--skip-column/,
@@ -158,12 +203,16 @@ test("a column without a field is left out only if it cannot be meant for anothe
 test("an open JSON Schema points out a misspelled column, and a table without a header", async () => {
   const open = json({ type: "object", properties: { id: { type: "string" }, price: { type: "number" } } });
   assert.match((await csv("id,pirce\na,1\n", open)).notes, /does not declare pirce, .* no column for price/);
-  assert.match((await csv("a,one\nb,two\n", open)).notes, /does not declare a, one, .* no column for id, price/);
+  assert.match((await csv("a,one\nb,two\n", open)).error, /^line 1: .*none of the fields id, price.*--header-line/);
+  assert.deepEqual((await csv("a,one\nb,two\n", open, { headerLine: 1 })).values, ['{"a":"b","one":"two"}']);
 });
 
 /** Asserts the values or the error for the cells of one column. */
 async function assertCells(type: unknown, cells: string[], expected: unknown[] | RegExp, given = {}): Promise<void> {
-  const { values, error } = await csv(`f;g\n${cells.map((cell) => `${cell};x\n`).join("")}`, avro({ f: type }), given);
+  const { values, error } = await csv(`f;g\n${cells.map((cell) => `${cell};x\n`).join("")}`, avro({ f: type }), {
+    skippedColumns: ["g"],
+    ...given,
+  });
   if (expected instanceof RegExp) assert.match(error, expected);
   else assert.deepEqual([values.map((each) => JSON.parse(each).f), error], [expected, ""]);
 }
@@ -174,11 +223,15 @@ test("a number is read with the decimal mark that the table or the option reveal
     ["12,5", "1.234", "1,234", "1 234 567,8", "+,5", "−1E3"],
     [12.5, 1234, 1.234, 1234567.8, 0.5, -1000],
   );
-  await assertCells("double", ["1.234", "1,234.5", "1,234"], [1.234, 1234.5, 1234]);
+  await assertCells("double", ["1,234.5", "1.234", "1,234"], [1234.5, 1.234, 1234]);
+  await assertCells("double", ["1.234"], /^line 2: f is "1.234", which may be 1.234 or 1234.*--decimal-mark/);
   await assertCells("int", ["1.000"], [1000], { decimalMark: "," });
   await assertCells("double", ["1", "1,234"], /^line 3: f is "1,234", which may be 1234 or 1.234.*--decimal-mark/);
   await assertCells("int", ["1.000"], /^line 2: f is "1.000", which may be/);
-  await assertCells("double", ["1.234", "12,5"], /^line 3: f is "12,5", but the earlier value "1.234"/);
+  assert.match(
+    (await csv('f,g\n1.234,x\n"12,5",x\n', avro({ f: "double", g: "string" }))).error,
+    /^line 3: f is "12,5", but the earlier value "1.234"/,
+  );
   await assertCells(
     "double",
     ["1,5", "2.375", "2.37"],
@@ -200,7 +253,7 @@ test("dates and times are read as spreadsheets write them, unless they are ambig
   await assertCells(date, ["2/1/1970"], /may be 1970-01-02 or 1970-02-01.*--date-order/);
   await assertCells(date, ["2/1/1970"], [1], { dateOrder: "dmy" });
   await assertCells(date, ["31.01.70", "1/31/70"], [30, 30]);
-  assert.match((await csv("f,g\n31.01.26,x\n", avro({ f: date }))).notes, /read as a date in 2026/);
+  assert.match((await csv("f,g\n31.01.26,x\n", avro({ f: date, g: "string" }))).notes, /read as a date in 2026/);
   await assertCells(date, ["26-01-31"], /expected a date/);
   await assertCells(
     date,
@@ -246,7 +299,7 @@ test("a number in a date column is a spreadsheet's serial number only with --dat
   await assertCells(date, ["45292.5"], /which is 2024-01-01T12:00:00; expected a date/, sheet);
   for (const cell of ["60", "-1", "1704067200000"]) await assertCells(date, [cell], /not a date in the 1900/, sheet);
   await assertCells(instant, [String(morning)], [morning]);
-  const { values, notes } = await csv("f,g\n19723,x\n", avro({ f: date }));
+  const { values, notes } = await csv("f\n19723\n", avro({ f: date }));
   assert.deepEqual(values, ['{"f":19723}']);
   assert.match(notes, /f is 19723, which is read as 2024-01-01. If it is 1953-12-30 in a spreadsheet/);
   const text = json({ properties: { f: { type: "string", format: "date" } } });
@@ -256,20 +309,22 @@ test("a number in a date column is a spreadsheet's serial number only with --dat
 test("the schema's fields identify the header below any titles, however the input arrives", async () => {
   const open = json({ type: "object", properties: { id: { type: "integer" }, name: { type: "string" } } });
   for (const codec of [avro({ id: "int", name: "string" }), open])
-    for (const text of [
-      "Report,January\nExported by,Anna\n\nid,name\n1,a\n",
-      "Orders, all regions\nName;Anna;2026\nID;Name\n1;a\n",
-      "Order,Customer\nid,name\n1,a\n",
-      "Orders\nid, name\n1, a\n",
-      ",,,\n,Orders,,2026\n,id,,name\n,1,,a\n",
-      ",id,name\n0,1,a\n",
-    ])
+    for (const [text, headerLine] of [
+      ["Report,January\nExported by,Anna\n\nid,name\n1,a\n", 4],
+      ["Orders, all regions\nName;Anna;2026\nID;Name\n1;a\n", 3],
+      ["Order,Customer\r\nid,name\r\n1,a\r\n", 2],
+      ["Orders\nid, name\n1, a\n", undefined],
+      [",,,\n,Orders,,2026\n,id,,name\n,1,,a\n", 3],
+    ] as const)
       for (const input of [text, text.split(/(?<=\n)/)]) {
-        const { values, error } = await csv(input, codec);
+        // Rows with several cells may be data.
+        if (headerLine !== undefined)
+          assert.ok((await csv(input, codec)).error.endsWith(`--header-line ${headerLine}.`), text);
+        const { values, error } = await csv(input, codec, { headerLine });
         assert.deepEqual([values, error], [['{"id":1,"name":"a"}'], ""], text);
       }
-  assert.deepEqual((await csv("Ids, all\nid\n1\n", ITEM)).values, ['{"id":1}']);
-  assert.match((await csv("7,x\nid,name\n1,a\n", open)).notes, /Left out 1 row above the header/);
+  assert.deepEqual((await csv("Ids, all\nid\n1\n", ITEM, { headerLine: 2 })).values, ['{"id":1}']);
+  assert.match((await csv("id,name\n1,a\n", open, { headerLine: 9 })).error, /^--header-line 9: .*no header/);
   assert.match((await csv("id,name\n1,a\nid,name\n", open)).error, /^line 3: id is "id"/);
   const partial = avro({ id: "int", name: "string", city: ["null", "string"] });
   assert.match(

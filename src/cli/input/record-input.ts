@@ -1,22 +1,19 @@
 import { isUtf8 } from "node:buffer";
-import {
-  type IgnoredInput,
-  parseJsonPartition,
-  parseJsonRecord,
-  resemblesJsonRecord,
-} from "../../admin/records/json-record.ts";
+import { resemblesJsonRecord } from "../../admin/records/json-record.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { Failure } from "../../runtime/failure.ts";
-import { counted } from "../output/output.ts";
 import type { CsvOptions } from "./csv-records.ts";
+import { type ImportOptions, importedRecord } from "./imported-record.ts";
 import { ENCODING_ADVICE, type InputFormat, toUtf8 } from "./input-encoding.ts";
 import { type LineLimits, linesOf } from "./input-lines.ts";
 import { jsonValuesOf } from "./json-values.ts";
 import { onOneLine, plainValuesOf } from "./plain-json.ts";
 import { type LineFormat, parseLineRecord } from "./record-lines.ts";
 
-export interface RecordInputOptions extends CsvOptions {
+export interface RecordInputOptions extends CsvOptions, ImportOptions {
   readonly form: InputFormat;
+  /** Whether the user chose `form`, so that text is split into lines whatever it looks like. */
+  readonly isFormChosen?: boolean;
   /** Encoding that the user chose; null if none. */
   readonly encoding: string | null;
   /** Keys and headers to add to lines of text, and headers to add to rows of a table. */
@@ -24,8 +21,6 @@ export interface RecordInputOptions extends CsvOptions {
   readonly limits: LineLimits;
   readonly separator: string | null;
   readonly keyColumn: string | null;
-  /** Whether JSON records keep their `partition`. */
-  readonly keepsPartitions?: boolean;
 }
 
 /**
@@ -86,16 +81,28 @@ async function* recordsOfParts(
 }
 
 function recordsOfLines(text: AsyncIterable<Uint8Array>, options: RecordInputOptions): AsyncGenerator<RecordInput[]> {
-  const { format, limits, outline, onNote } = options;
+  const { format, limits, outline, isFormChosen } = options;
   const lines = withoutLastBlanks(linesOf(text, limits), format);
   return recordsOfParts(lines, options, ({ bytes, line }) => {
     if (outline !== undefined && format.keySeparator !== null && isBlank(bytes, format.keySeparator)) return null;
-    if (line === 1 && /^(\[|\[? ?\{) *$/.test(String.fromCharCode(...bytes.subarray(0, 8))))
-      onNote("Each line is a record. For indented JSON or the items of an array, use --input json-values.");
-    if (line === 1 && bytes.includes(CARRIAGE_RETURN))
-      onNote("Line 1 contains a CR, which stays in the record. Only LF and CR LF end a line.");
+    if (line === 1 && !isFormChosen) requireLineOfText(bytes);
     return parseLineRecord(bytes, format);
   });
+}
+
+/** Throws a `Failure` if the first line shows that the input's lines are not its records. */
+function requireLineOfText(line: Uint8Array): void {
+  if (/^(\[|\[? ?\{) *$/.test(String.fromCharCode(...line.subarray(0, 8))))
+    throw new Failure(
+      "this looks like indented JSON, which would be split into lines.",
+      "Use --input json-values, or --input text to send each line as a record.",
+    );
+  const isBinary = (byte: number): boolean => byte < SPACE && byte !== TAB && byte !== CARRIAGE_RETURN;
+  if (line.includes(CARRIAGE_RETURN) && !line.some(isBinary))
+    throw new Failure(
+      "this line contains a CR, but only LF and CR LF end a line.",
+      "Convert the line ends, for example with `tr '\\r' '\\n'`, or use --input text to keep each CR in its record.",
+    );
 }
 
 /** Yields the lines with their line numbers, omitting blank lines at the end of the input. */
@@ -135,18 +142,12 @@ async function* recordsOfJson(
 ): AsyncGenerator<RecordInput[]> {
   const { limits, keepsPartitions, format, onNote } = options;
   let hasRecords: boolean | undefined;
-  const ignored: IgnoredInput = { timestamps: 0, fields: new Set() };
   yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), options, (part) => {
     const value = part.bytes;
     if (hasRecords === undefined) {
       hasRecords = keepsPartitions === true || resemblesJsonRecord(value);
       if (!hasRecords) onNote('The first JSON value has no "value", so each is sent as a whole.');
     }
-    if (!hasRecords) return parseLineRecord(onOneLine(part), format);
-    const record = parseJsonRecord(value, ignored);
-    return keepsPartitions ? { ...record, partition: parseJsonPartition(value) } : record;
+    return hasRecords ? importedRecord(value, options) : parseLineRecord(onOneLine(part), format);
   });
-  if (ignored.timestamps > 0)
-    onNote(`Ignored ${counted(ignored.timestamps, "timestamp")} not given as milliseconds since 1970.`);
-  if (ignored.fields.size > 0) onNote(`Ignored unknown fields: ${[...ignored.fields].slice(0, 10).join(", ")}.`);
 }

@@ -77,6 +77,8 @@ function toJson(
     offset,
     timestamp,
     key: textOrBase64(key === null ? null : formatKey(key, keyFormat)),
+    // Without this field, `produce` would read the number back as text.
+    ...(keyFormat === "text" ? {} : { keyFormat }),
     value: textOrBase64(value),
     headers: headers.map((header) => ({ key: textOrBase64(header.key), value: textOrBase64(header.value) })),
   };
