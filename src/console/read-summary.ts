@@ -1,5 +1,6 @@
 // Describes which records the message list shows, so that nobody mistakes a part for the whole topic.
 
+import type { Message } from "./shapes.ts";
 import { count, counted } from "./units.ts";
 
 /** The records that the page has loaded. */
@@ -33,6 +34,22 @@ export function describeLoaded(loaded: Loaded, matches: number | null): string {
       : `${matchText(matches)} in ${counted(records, "record")}.`;
   const part = `${loadedName(loaded)} of about ${counted(held, "record")}.`;
   return matches === null ? `${part[0].toUpperCase()}${part.slice(1)}` : `${matchText(matches)} in ${part}`;
+}
+
+type Marked = Pick<Message, "transaction">;
+
+export function countCommitted(records: readonly Marked[]): number {
+  return records.filter(({ transaction }) => transaction === undefined).length;
+}
+
+/** Counts the listed records that are aborted or undecided; "" if there are none. */
+export function describeUncommitted(records: readonly Marked[]): string {
+  const parts = (["aborted", "undecided"] as const).flatMap((state) => {
+    const { length } = records.filter(({ transaction }) => transaction === state);
+    return length === 0 ? [] : `${count(length)} ${state}${state === "undecided" ? " (a transaction is open)" : ""}`;
+  });
+  const start = countCommitted(records) === 0 ? "Only" : "Also";
+  return parts.length === 0 ? "" : `${start} ${parts.join(" and ")}, which exports and searches leave out.`;
 }
 
 /** The progress of a search, counted in offsets. */

@@ -284,6 +284,8 @@ export interface Message {
   readonly headers: readonly { readonly key: string; readonly value: Shown | null; readonly number?: string }[];
   /** CRC-32C of the value. */
   readonly crc: number;
+  /** Present only if the record is in a transaction that is not known to be committed. */
+  readonly transaction?: "aborted" | "undecided";
 }
 
 export interface Slice extends ReplicaNotes {

@@ -7,12 +7,14 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { recordPorts } from "../../src/admin/client/record-ports.ts";
 import { alterConfigs } from "../../src/admin/configs.ts";
+import { committedEnds } from "../../src/admin/records/committed-ends.ts";
 import { RecordSender } from "../../src/admin/records/record-sender.ts";
 import { addPartitions, deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
 import { formatTimestampInput } from "../../src/console/moment.ts";
 import { serveConsole } from "../../src/console/server/serve.ts";
 import { partitionForKey } from "../../src/core/base/partitioner.ts";
 import type { RecordInput } from "../../src/core/protocol/records/builder.ts";
+import { produceRecords } from "../../src/embedded/records.ts";
 import { makeTopic, withAdmin } from "../support/cluster.ts";
 import { holdfast } from "../support/node-group.ts";
 import { axe, navigate, Stage } from "./browser.ts";
@@ -613,4 +615,36 @@ test("keys and values are read and searched as numbers and with a schema file, i
   ]);
   assert.equal(stdout, '1002={"total":{"cents":99}}\n');
   assert.match(stderr, /The value cannot be read as Order/);
+});
+
+test("aborted records are marked, counted apart, and left out of exports and searches", async () => {
+  const topic = await makeTopic(stage.cluster, "payments:1:1");
+  await withAdmin(stage.cluster, async (admin) => {
+    await produceRecords(admin, topic, [{ key: "ann", value: "paid 20" }], { transaction: "commit" });
+    await produceRecords(admin, topic, [{ key: "bob", value: "paid 500" }], { transaction: "abort" });
+    await committedEnds(admin, [{ topic, partition: 0 }]);
+    await produceRecords(admin, topic, [{ key: "cy", value: "paid ".repeat(4000) }], {});
+  });
+  const page = await stage.visit(`topics?tab=messages&topic=${topic}`);
+  await page.getByText("2 records. Also 1 aborted, which exports and searches leave out.").waitFor();
+  await expect(page.locator(".record", { hasText: "aborted" })).toContainText("paid 500");
+  await checkLooks(page, "messages-aborted");
+  await page.getByRole("button", { name: "Export JSON lines" }).click();
+  await page.getByText("only the beginning of 1 long record").waitFor();
+  const saving = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Export anyway" }).click();
+  const lines = (await readFile(await (await saving).path(), "utf8")).trim().split("\n");
+  assert.deepEqual(
+    lines.map((line) => (JSON.parse(line) as { key: { text: string } }).key.text),
+    ["cy", "ann"],
+  );
+  await page.locator(".record", { hasText: "aborted" }).locator(".offset button").click();
+  await page.getByRole("button", { name: "Send again" }).click();
+  await expect(page.getByRole("button", { name: "Send it" })).toBeDisabled();
+  await page.getByLabel("Send it anyway").check();
+  await checkLooks(page, "messages-aborted-resend");
+  await navigate(page, `topics?tab=messages&topic=${topic}`);
+  await page.getByLabel("Text to find").fill("paid");
+  await page.getByLabel("Text to find").press("Enter");
+  await page.getByText(/^Searched .*: 2 matches\.$/).waitFor();
 });

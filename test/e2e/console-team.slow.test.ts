@@ -45,6 +45,10 @@ const BODY = {
 const BODIES: Readonly<Record<string, object>> = {
   "/api/topics": { name: "mine", partitions: 1, replicas: 1 },
   "/api/quotas": { clients: [{ type: "user", name: "ann" }], name: "producer_byte_rate", value: 1 },
+  "/api/messages/merged": { topic: "vault", from: "oldest" },
+  "/api/messages/range": { topic: "vault", from: "oldest" },
+  "/api/messages/search": { topic: "vault", cursors: BODY.cursors },
+  "/api/messages/send": { topic: "vault", value: "tea" },
   "/api/messages/resend": { from: { topic: "vault", partition: 0, offset: 0 }, to: { topic: "vault" } },
   "/api/dead-letters/resend": { topic: "vault", dryRun: false },
 };

@@ -1,7 +1,14 @@
 import { DamagedBatchFailure } from "../../../admin/records/damaged-batch.ts";
 import { fetchFrom, recordsIn } from "../../../admin/records/fetch-records.ts";
-import { listOffsetsByLeader, logOffsets, type PartitionWithLeader } from "../../../admin/records/partition-offsets.ts";
+import {
+  LATEST,
+  listOffsetsByLeader,
+  logOffsets,
+  type PartitionWithLeader,
+} from "../../../admin/records/partition-offsets.ts";
 import type { RecordSource } from "../../../admin/records/record-source.ts";
+import { markTransactions } from "../../../admin/records/transaction-states.ts";
+import { openTransactionNote } from "../../../admin/search/search-records.ts";
 import { describeTopics } from "../../../admin/topics/topics.ts";
 import { nameOf } from "../../../core/base/topic-partition.ts";
 import { ErrorCode, errorMessage, errorName } from "../../../core/protocol/errors.ts";
@@ -114,12 +121,20 @@ export async function fetchMergedSlice(
   };
 }
 
-/** Returns the offsets that a search has to read in each partition. */
+/** Returns the offsets that a search has to read in each partition. They end at the first open transaction. */
 export async function fetchSearchRange(admin: RecordSource, request: MergedRequest): Promise<SearchRange> {
   const hasStart = request.from === "time" || request.from === "after";
   const { all, unread } = await planMerge(admin, request);
-  const ranges = all.map((each) => [each.partition, hasStart ? each.from : each.start, each.end] as const);
-  return { ranges: ranges.filter(([, first, end]) => first < end), problems: unread.sentences() };
+  const { topic } = request;
+  const places = all.map(({ partition, leader }) => ({ topic, partition, leader }));
+  const stable = await listOffsetsByLeader(admin, places, LATEST, { isolation: "read_committed" });
+  const hidden: string[] = [];
+  const ranges = all.map(({ partition, from, start, end }) => {
+    const stableEnd = Math.min(end, stable.get(nameOf({ topic, partition }))?.offset ?? end);
+    if (stableEnd < end && hidden.length < MAX_NAMED) hidden.push(openTransactionNote(topic, partition, stableEnd));
+    return [partition, hasStart ? from : start, stableEnd] as const;
+  });
+  return { ranges: ranges.filter(([, first, end]) => first < end), problems: [...unread.sentences(), ...hidden] };
 }
 
 async function planMerge(admin: RecordSource, request: MergedRequest): Promise<MergePlan> {
@@ -238,11 +253,13 @@ class RoundReader {
       // Do not wait for new records, because all requested records already exist.
       const limits = { bytes: ROUND_BYTES, waitMs: 0, timeoutMs: FETCH_TIMEOUT_MS };
       const requested = new Map(wanted.map((each) => [each.partition, each]));
-      for (const { partition, errorCode, records: bytes } of await fetchFrom(link, this.topic, places, limits)) {
+      const { topic, displayOptions } = this;
+      for (const fetched of await fetchFrom(link, topic, places, limits)) {
+        const { partition, errorCode, records: bytes } = fetched;
         const each = requested.get(partition);
         if (each === undefined) continue;
         if (errorCode === ErrorCode.CORRUPT_MESSAGE) {
-          const { message, advice } = new DamagedBatchFailure({ topic: this.topic, partition }, each.offset);
+          const { message, advice } = new DamagedBatchFailure({ topic, partition }, each.offset);
           this.unread.add(`${message} ${advice}`, [partition]);
           continue;
         }
@@ -250,12 +267,16 @@ class RoundReader {
           this.unread.add(`${errorMessage(errorCode)} (${errorName(errorCode)})`, [partition]);
           continue;
         }
-        const { records, next, batchError } = recordsIn(bytes, each.offset, each.records, this.displayOptions.ports);
+        const { records, next, batchError } = recordsIn(bytes, each.offset, each.records, displayOptions.ports);
         if (batchError !== null) this.reportBatchError(partition, batchError);
-        parts.set(partition, {
-          records: await toMessages(records, { topic: this.topic, partition }, this.displayOptions),
-          next,
-        });
+        const marked = await markTransactions(
+          this.admin,
+          { broker: leader, topic },
+          fetched,
+          records,
+          displayOptions.ports,
+        );
+        parts.set(partition, { records: await toMessages(marked, { topic, partition }, displayOptions), next });
       }
     } catch (error) {
       if (!(error instanceof Failure)) throw error;

@@ -5,8 +5,21 @@ import { CODEC_NAMES } from "../../../core/protocol/records/compression.ts";
 import { Failure } from "../../../runtime/failure.ts";
 import { EncodingError } from "../../../schemas/typed-value.ts";
 import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../shapes.ts";
-import { FieldFailure } from "../routes/request-fields.ts";
+import { FieldFailure, rejectUnknownFields } from "../routes/request-fields.ts";
 import { NO_REGISTRY } from "./records.ts";
+
+const FIELDS: readonly (keyof ProduceRequest)[] = [
+  "topic",
+  "partition",
+  "key",
+  "value",
+  "headers",
+  "timestamp",
+  "compression",
+  "times",
+  "keyFormat",
+  "valueFormat",
+];
 
 /** The records that a page wants to send. */
 export interface RecordsToSend {
@@ -27,6 +40,7 @@ export async function encodeProduceRequest(
   request: Partial<ProduceRequest>,
   registry: SchemaRegistry | null,
 ): Promise<RecordsToSend> {
+  rejectUnknownFields(request, FIELDS);
   const { topic, partition = null, key = null, value, headers = [], timestamp = null } = request;
   const { compression = "none", times = 1, keyFormat = "text", valueFormat = "text" } = request;
   if (typeof topic !== "string" || topic === "") throw new FieldFailure("topic", "Choose a topic.");

@@ -7,6 +7,7 @@ import {
   recordsIn,
 } from "../../../admin/records/fetch-records.ts";
 import type { RecordSource } from "../../../admin/records/record-source.ts";
+import { type MarkedRecord, markTransactions } from "../../../admin/records/transaction-states.ts";
 import type { SchemaKey, SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
 import { CHEAP_RECORD_BYTES } from "../../../admin/search/limited-matcher.ts";
 import type { PartContent, PartReader, PartReaders } from "../../../admin/search/part-readers.ts";
@@ -66,6 +67,8 @@ export async function fetchSlice(
   limits: Pick<FetchLimits, "bytes" | "waitMs" | "isolation"> & {
     readonly records: number;
     readonly shownBytes?: number;
+    /** Whether to set `Message.transaction`, which may take further fetches. */
+    readonly marksTransactions?: boolean;
   },
   ports: RecordPorts,
   registry: SchemaRegistry | null = null,
@@ -74,8 +77,11 @@ export async function fetchSlice(
   const found = await fetchPartition(admin, broker, at, limits);
   const { records, next, batchError } = recordsIn(found.records, at.offset, limits.records, ports, found.aborted);
   const shownBytes = limits.shownBytes ?? SHOWN_BYTES;
+  const marked = limits.marksTransactions
+    ? await markTransactions(admin, { broker, topic: at.topic }, found, records, ports)
+    : records;
   return {
-    records: await toMessages(records, at, { ports, registry, shownBytes, readers }),
+    records: await toMessages(marked, at, { ports, registry, shownBytes, readers }),
     highWatermark: found.highWatermark,
     start: found.logStartOffset,
     next,
@@ -85,7 +91,7 @@ export async function fetchSlice(
 
 /** Loads the schemas of the records, and converts the records for the page. */
 export async function toMessages(
-  records: readonly FetchedRecord[],
+  records: readonly MarkedRecord[],
   place: TopicPartition,
   displayOptions: DisplayOptions,
 ): Promise<Message[]> {
@@ -178,11 +184,11 @@ export interface DisplayOptions {
 }
 
 function toMessage(
-  record: FetchedRecord,
+  record: MarkedRecord,
   { topic, partition }: TopicPartition,
   displayOptions: DisplayOptions,
 ): Message {
-  const { offset, timestamp, exactTimestamp, value, headers } = record;
+  const { offset, timestamp, exactTimestamp, value, headers, transaction } = record;
   return {
     partition,
     offset,
@@ -192,6 +198,7 @@ function toMessage(
     value: toShownPart(record, "value", topic, displayOptions),
     headers: (headers ?? []).map((each) => toShownHeader(each, displayOptions)),
     crc: value === null ? 0 : displayOptions.ports.digest.crc32c(value, 0, value.length),
+    ...(transaction === undefined ? {} : { transaction }),
   };
 }
 

@@ -9,7 +9,7 @@ import { searchStep } from "../../../admin/search/search-step.ts";
 import { MAX_STEP_PARTITIONS, type SearchCursor, type StepResult } from "../../../admin/search/stepped-search.ts";
 import { MAX_MATCHES, type SearchRequest } from "../../record-search.ts";
 import type { Message } from "../../shapes.ts";
-import { FieldFailure } from "../routes/request-fields.ts";
+import { FieldFailure, rejectUnknownFields } from "../routes/request-fields.ts";
 import { type DisplayOptions, toMessages } from "./records.ts";
 
 /** Runs one step of a page's search. Throws a `Failure` that names the field if the request is invalid. */
@@ -26,7 +26,12 @@ export async function searchMessages(
     readParts(readers, record, decoder?.decodeForFilter(record)),
   );
   const source = new ReplicaReads(admin, topic, { partitions: step.cursors.map(({ partition }) => partition) });
-  const result = await searchStep(source, topic, ports, { ...step, matches, prepare: decoder?.prepare });
+  const result = await searchStep(source, topic, ports, {
+    ...step,
+    isolation: "read_committed",
+    matches,
+    prepare: decoder?.prepare,
+  });
   const records: Message[] = [];
   for (const { partition } of step.cursors) {
     const found = result.records.filter((each) => each.partition === partition);
@@ -36,6 +41,7 @@ export async function searchMessages(
 }
 
 function parseRequest(body: Partial<SearchRequest>): SearchRequest {
+  rejectUnknownFields(body, ["topic", "topicId", "filter", "cursors", "isNewestFirst", "limit", "formats"]);
   const { topic, topicId, filter, cursors, isNewestFirst, limit = MAX_MATCHES } = body;
   if (typeof topic !== "string" || topic === "") throw new FieldFailure("topic", "Choose a topic.");
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_MATCHES)

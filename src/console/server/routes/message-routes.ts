@@ -1,10 +1,12 @@
 import type { Context, Hono } from "hono";
 import type { Admin } from "../../../admin/admin.ts";
 import { fetchRecord } from "../../../admin/records/fetch-records.ts";
+import { KeyPlacement } from "../../../admin/records/key-placement.ts";
 import { type LogOffsets, logOffsets, offsetsAt } from "../../../admin/records/partition-offsets.ts";
 import { RecordSender } from "../../../admin/records/record-sender.ts";
 import type { RecordSource } from "../../../admin/records/record-source.ts";
 import { ReplicaReads } from "../../../admin/records/replica-reads.ts";
+import { timestampCheck } from "../../../admin/records/timestamp-check.ts";
 import type { SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
 import type { PartReaders } from "../../../admin/search/part-readers.ts";
 import { nameOf } from "../../../core/base/topic-partition.ts";
@@ -27,7 +29,7 @@ import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from
 import { requestedReaders } from "../records/requested-formats.ts";
 import { searchMessages } from "../records/search.ts";
 import type { Target } from "../target.ts";
-import { FieldFailure, wholeNumberParam } from "./request-fields.ts";
+import { FieldFailure, rejectUnknownFields, wholeNumberParam } from "./request-fields.ts";
 
 const SLICE_BYTES = 32 * 1024 * 1024;
 /**
@@ -37,6 +39,8 @@ const SLICE_BYTES = 32 * 1024 * 1024;
 const WHOLE_SLICE_BYTES = 4 * 1024 * 1024;
 const WHOLE_SHOWN_BYTES = 1024 * 1024;
 const MAX_SLICE_RECORDS = 500;
+/** Maximum number of offsets that are searched for a key's partition while a person waits. */
+const MAX_KEY_SEARCH_OFFSETS = 10_000_000;
 
 /** Adds the routes that read and send messages. */
 export function addMessageRoutes(
@@ -69,7 +73,15 @@ export function addMessageRoutes(
           : { bytes: SLICE_BYTES, waitMs: 100, records };
       const ports = await target.recordPorts();
       const read = (at: number): Promise<Slice> =>
-        fetchSlice(admin, leader, { topic, partition, offset: at }, limits, ports, registry, readers);
+        fetchSlice(
+          admin,
+          leader,
+          { topic, partition, offset: at },
+          { ...limits, marksTransactions: true },
+          ports,
+          registry,
+          readers,
+        );
       return { ...(await (from === "newest" ? fetchNewestSlice(offsets, records, read) : read(offset))), topicId };
     });
     return context.json(keepMatches(slice, contains));
@@ -131,19 +143,23 @@ export function addMessageRoutes(
   });
   app.post("/api/messages/send", async (context) => {
     const { topic, partition, records, codec } = await encodeProduceRequest(await context.req.json(), registry);
-    const sent = await send(target, topic, partition, records, codec);
+    const { timestamp } = records[0];
+    if (timestamp !== undefined) await target.ask((admin) => requireTimestampKept(admin, topic, timestamp));
+    const sent = await send(target, topic, partition, records, codec, true);
     const what = records.length === 1 ? `${records[0].value?.length ?? 0} bytes` : `${records.length} records`;
     audit(`sent ${what} to ${topic}-${sent.partition}@${sent.offset}`);
     return context.json(sent);
   });
   app.post("/api/messages/resend", async (context) => {
-    const { from, to } = await context.req.json<{
+    const { from, to, acceptUncommitted } = await context.req.json<{
       from: { topic: string; partition: number; offset: number };
       to: { topic: string; partition?: number | null };
+      acceptUncommitted?: boolean;
     }>();
     const record = await target.ask((admin) => recordAt(target, admin, from));
+    if (acceptUncommitted !== true) await target.ask((admin) => requireCommitted(target, admin, from));
     const partition = to.partition === undefined || to.partition === null ? null : Number(to.partition);
-    const sent = await send(target, String(to.topic), partition, [record], 0);
+    const sent = await send(target, String(to.topic), partition, [record], 0, false);
     audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${sent.partition}@${sent.offset}`);
     return context.json(sent);
   });
@@ -177,6 +193,7 @@ const MERGED_FROM: readonly MergedFrom[] = ["newest", "oldest", "time", "before"
  * Validates a page's request for merged records. Throws a `Failure` that names the invalid field.
  */
 function parseMergedRequest(body: Partial<MergedRequest>): MergedRequest {
+  rejectUnknownFields(body, ["topic", "from", "time", "positions", "follow", "limit", "whole", "contains", "formats"]);
   const { topic, from, time = 0, positions = [], follow = false, limit = 50, whole = false, contains = "" } = body;
   if (typeof topic !== "string" || topic === "") throw new FieldFailure("topic", "Choose a topic.");
   if (from === undefined || !MERGED_FROM.includes(from))
@@ -202,14 +219,28 @@ function recordLimit(requested: unknown, whole: boolean): number {
 async function send(
   target: Target,
   topic: string,
-  /** Partition to send to; null to choose the partition as Kafka's producer does. */
+  /** Partition to send to; null for the one that has the key. */
   partition: number | null,
   records: readonly RecordInput[],
   codec: CodecId | 0,
+  /** Whether a tombstone must find its key. */
+  mustDelete: boolean,
 ): Promise<{ topic: string; partition: number; offset: number }> {
   const ports = await target.recordPorts();
   return target.as("holdfast-console", async (admin) => {
-    const sender = new RecordSender(admin, topic, ports, codec, { onProblem: throwIfOutage });
+    const advice = "To send it anyway, enter a partition.";
+    const placement = new KeyPlacement(admin, topic, {
+      advice,
+      mustDelete,
+      onSearch(offsets) {
+        if (offsets > MAX_KEY_SEARCH_OFFSETS)
+          throw new Failure(`${topic} is too large to search it for the key here. \`holdfast produce\` can.`, advice);
+      },
+    });
+    const sender = new RecordSender(admin, topic, ports, codec, {
+      onProblem: throwIfOutage,
+      place: (each, partitions) => placement.place(each, partitions),
+    });
     await sender.open();
     if (partition !== null && !(Number.isInteger(partition) && partition >= 0 && partition < sender.partitionCount))
       throw new Failure(`${topic} has no partition ${partition}; its last partition is ${sender.partitionCount - 1}.`);
@@ -217,6 +248,35 @@ async function send(
     const [sent] = await (partition === null ? sender.send(records) : sender.sendTo(partition, records));
     return { topic, partition: sent.partition, offset: sent.baseOffset };
   });
+}
+
+async function requireTimestampKept(admin: Admin, topic: string, timestamp: number): Promise<void> {
+  const loss = (await timestampCheck(admin, topic))(timestamp);
+  if (loss !== null)
+    throw new FieldFailure(
+      "timestamp",
+      `Not sent: ${loss.message}`,
+      "Clear the timestamp, or change the topic's config.",
+    );
+}
+
+/** Throws a `Failure` if a record's transaction is not known to be committed, because a copy would be. */
+async function requireCommitted(
+  target: Target,
+  cluster: Admin,
+  place: { topic: string; partition: number; offset: number },
+): Promise<void> {
+  const { topic, partition, offset } = place;
+  const admin = new ReplicaReads(cluster, topic, { partitions: [partition] });
+  const limits = { bytes: 1, waitMs: 100, records: 1, marksTransactions: true };
+  const leader = await findLeader(admin, topic, partition);
+  const [record] = (await fetchSlice(admin, leader, place, limits, await target.recordPorts())).records;
+  if (record?.transaction !== undefined)
+    throw new FieldFailure(
+      "acceptUncommitted",
+      `The transaction of ${topic}-${partition}@${offset} is ${record.transaction}, but consumers would get the copy.`,
+      "Confirm that you want to send it anyway (acceptUncommitted).",
+    );
 }
 
 /** Stops a send that cannot succeed until a broker returns, because a person is waiting for it. */

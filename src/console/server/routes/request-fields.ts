@@ -12,6 +12,12 @@ export class FieldFailure extends Failure {
   }
 }
 
+/** Throws a `Failure` if a request has another field than `known`, because its sender expects it to have an effect. */
+export function rejectUnknownFields(body: unknown, known: readonly string[]): void {
+  const unknown = Object.keys(Object(body)).find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new FieldFailure(unknown, `Unknown field: ${unknown}. Use ${known.join(", ")}.`);
+}
+
 /**
  * Returns a whole number from the query string, or `fallback` if it is missing. Throws a `Failure`
  * that names the field if the number is invalid.

@@ -5,6 +5,11 @@ import { formatTimestampIso } from "../../moment";
 import { toBytes } from "../../record-search";
 import type { Message, Shown } from "../../shapes";
 
+export const TRANSACTION_NOTES = {
+  aborted: "This record's transaction was aborted, so read_committed consumers skip it.",
+  undecided: "When this record was read, its transaction or an earlier one was still open. It may yet be aborted.",
+} as const;
+
 /** Returns the name of a record within its topic, which the page's URL also uses. */
 export function recordId({ partition, offset }: Pick<Message, "partition" | "offset">): string {
   return `${partition}-${offset}`;

@@ -2,17 +2,16 @@ import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useRef, useState } from "react";
 import { undecidedLines } from "../../../admin/search/verdict";
-import { describeLoaded, describeSearch, isEverything } from "../../read-summary";
+import { countCommitted, describeLoaded, describeSearch, describeUncommitted, isEverything } from "../../read-summary";
 import { isTruncated } from "../../record-search";
 import type { Message, Topic, TopicDetail } from "../../shapes";
 import { ask } from "../ui/api";
-import { CopyButton } from "../ui/copy-button";
 import { count, counted, ErrorNote, findFieldError, Loading } from "../ui/parts";
-import { saveFile } from "../ui/save-file";
 import { useStatus } from "../ui/status";
 import { MergedNotes, Problems } from "./all-partitions";
 import { ColumnsContext, useColumns } from "./columns";
-import { recordId, toSpreadsheetText } from "./field-text";
+import { ExportButtons } from "./export-buttons";
+import { recordId } from "./field-text";
 import { type Filter, isActive, useFilter } from "./filter";
 import { useFilterInUrl } from "./filter-in-url";
 import { FindContext } from "./find-button";
@@ -119,8 +118,10 @@ export function MessagesTab({
       return `The ${isNewestFirst(from) ? "newest" : "oldest"} ${count(shown.length)} matches in about ${counted(scan.total, "record")}.`;
     if (scan !== null) return describeSearch(scan, shown.length);
     if (filtered.error !== null) return "The filter is invalid, so the previous records are still shown.";
-    if (isLive) return describeTail(live, isAll);
-    return page.loaded === null ? "" : describeLoaded(page.loaded, isFiltered ? shown.length : null);
+    if (isLive) return `${describeTail(live, isAll)} ${describeUncommitted(shown)}`.trim();
+    if (page.loaded === null) return "";
+    const loaded = { ...page.loaded, records: countCommitted(records) };
+    return `${describeLoaded(loaded, isFiltered ? countCommitted(shown) : null)} ${describeUncommitted(shown)}`.trim();
   };
   const canSearchMore = isPaged && isFiltered && shown.length > 0 && page.loaded !== null && !isEverything(page.loaded);
   return (
@@ -197,24 +198,7 @@ export function MessagesTab({
           </button>
         ) : null}
         <ReadAs {...chosen} />
-        {shown.length === 0 ? null : (
-          <span className="buttons exports">
-            <CopyButton
-              label={
-                <>
-                  Copy<span className="is-wide-only"> as a table</span>
-                </>
-              }
-              text={() => toSpreadsheetText(shown)}
-            />
-            <button
-              type="button"
-              onClick={() => saveFile(`${topic}-${partition}.jsonl`, "application/jsonl", toJsonLines(shown))}
-            >
-              Export<span className="is-wide-only"> JSON lines</span>
-            </button>
-          </span>
-        )}
+        <ExportButtons records={shown} fileName={`${topic}-${partition}.jsonl`} />
       </div>
       {shown.length > 0 ? (
         <RecordList
@@ -319,8 +303,4 @@ function describeTail(live: Tail, isAll: boolean): string {
   const about = live.hasSkipped ? "about " : "";
   const sentence = `Live: ${about}${counted(live.seen, "record")}, the newest ${count(live.records.length)} shown, ${about}${count(live.dropped)} skipped.`;
   return isAll ? `${sentence} In order of arrival.` : sentence;
-}
-
-function toJsonLines(records: readonly Message[]): string {
-  return records.map((record) => `${JSON.stringify(record)}\n`).join("");
 }

@@ -55,7 +55,8 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onSent, onClose }:
   const [compression, setCompression] = useState<ProduceRequest["compression"]>("none");
   const [isTombstone, setIsTombstone] = useState(false);
   const [times, setTimes] = useState(1);
-  const selectedPartition = to ?? (partition === null ? BY_KEY : String(partition));
+  // The partition that the page happens to show need not be the one that has the key.
+  const selectedPartition = to ?? (partition === null || key !== "" ? BY_KEY : String(partition));
   const holdfast = useHoldfastCommand();
   const file = isTombstone ? null : binaryFile;
   // A file may begin with a byte order mark, which JSON does not allow.

@@ -145,7 +145,7 @@ export function RecordList({ records, openId, hasRegistry, columns, wanted, onOp
               <tr
                 key={item.key}
                 ref={rows.measureElement}
-                className={id === openId ? "record is-open" : "record"}
+                className={`record${id === openId ? " is-open" : ""}${record.transaction === "aborted" ? " is-aborted" : ""}`}
                 aria-rowindex={item.index + 2}
                 data-index={item.index}
                 data-id={id}
@@ -178,6 +178,7 @@ export function RecordList({ records, openId, hasRegistry, columns, wanted, onOp
                   </td>
                 ))}
                 <td className="value">
+                  {record.transaction === undefined ? null : <span className="outcome">{record.transaction}</span>}
                   {isUndecoded ? <span className="warn">! not decoded </span> : null}
                   {marked.header}
                   {value === null ? (

@@ -10,7 +10,7 @@ import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { CopyButton } from "../ui/copy-button";
 import { ErrorNote, Loading } from "../ui/parts";
 import { SidePanel } from "../ui/side-panel";
-import { fullText, recordId } from "./field-text";
+import { fullText, recordId, TRANSACTION_NOTES } from "./field-text";
 import { ColumnButton, FindButton } from "./find-button";
 import { FormatsContext } from "./read-as";
 import { RecordValue, SchemaNote } from "./record-value";
@@ -106,6 +106,9 @@ function RecordParts({ topic, record, onResend }: Pick<RecordPanelProps, "topic"
       <p className="small muted">
         <time>{exactTimestamp ?? `${formatTimestamp(timestamp)} ${zoneName()}`}</time>
       </p>
+      {record.transaction === undefined ? null : (
+        <p className="note is-amber">{TRANSACTION_NOTES[record.transaction]}</p>
+      )}
       <div className="buttons">
         {/* There is no link to a record of a simulated cluster, which exists only in this page. */}
         {backend.isInPage ? null : (

@@ -8,6 +8,7 @@ import { isTarget, SendLettersDialog } from "../dead-letters/send-dialog";
 import { command } from "../ui/api";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { count, DialogForm } from "../ui/parts";
+import { TRANSACTION_NOTES } from "./field-text";
 import { TopicField } from "./topic-field";
 
 interface ResendDialogProps {
@@ -41,15 +42,18 @@ function CopyDialog({ record, topic, topics, onSent, onClose }: ResendDialogProp
   const [to, setTo] = useState(topic);
   const [typed, setTyped] = useState(String(record.partition));
   const partition = typed === "" ? null : Number(typed);
+  const [acceptUncommitted, setAcceptUncommitted] = useState(false);
   const holdfast = useHoldfastCommand();
   const place = ["--partition", String(record.partition), "--offset", String(record.offset)];
-  const consume = holdfast(["consume", topic, ...place, "--max-messages", "1", "--json"]);
+  const isolation = record.transaction === undefined ? [] : ["--isolation", "read_uncommitted"];
+  const consume = holdfast(["consume", topic, ...place, ...isolation, "--max-messages", "1", "--json"]);
   const produce = holdfast(["produce", to, "--input", "json", ...(partition === null ? [] : ["--partition", typed])]);
   const work = useMutation({
     mutationFn: () =>
       command<{ topic: string; partition: number; offset: number }>("/api/messages/resend", {
         from: { topic, partition: record.partition, offset: record.offset },
         to: { topic: to, partition },
+        acceptUncommitted,
       }),
     onSuccess: onSent,
   });
@@ -62,6 +66,7 @@ function CopyDialog({ record, topic, topics, onSent, onClose }: ResendDialogProp
     <DialogForm
       title={`Send ${topic}-${record.partition}@${record.offset} again`}
       action="Send it"
+      isIncomplete={record.transaction !== undefined && !acceptUncommitted}
       work={work}
       onClose={onClose}
     >
@@ -83,6 +88,19 @@ function CopyDialog({ record, topic, topics, onSent, onClose }: ResendDialogProp
           />
         </label>
       </div>
+      {record.transaction === undefined ? null : (
+        <>
+          <p className="note is-amber">{TRANSACTION_NOTES[record.transaction]} All consumers would get the copy.</p>
+          <label className="check">
+            <input
+              type="checkbox"
+              checked={acceptUncommitted}
+              onChange={({ target }) => setAcceptUncommitted(target.checked)}
+            />
+            Send it anyway
+          </label>
+        </>
+      )}
       <EquivalentLine title="Equivalent command, which also keeps the timestamp" line={`${consume} | ${produce}`} />
       <p role="status">
         {work.data === undefined

@@ -73,7 +73,9 @@ async function* readRanges(
         limit: MAX_SEARCH_RECORDS,
         whole: true,
       });
-      const records = slice.records.filter(({ partition, offset }) => offset < (left.get(partition)?.end ?? 0));
+      const records = slice.records.filter(
+        ({ partition, offset, transaction }) => transaction === undefined && offset < (left.get(partition)?.end ?? 0),
+      );
       let offsets = 0;
       for (const [partition, reached] of isBackward ? slice.low : slice.high) {
         const range = left.get(partition);
