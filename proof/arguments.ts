@@ -30,6 +30,7 @@ status and, if prometheus is on the PATH, the alerts of deploy/ notice each faul
   --volumes ROUNDS       instead of the scenarios, cut real ext4 and XFS volumes this often each
   --seed N               chooses the victims, the damage, the pairs and the overrides (default: 1)
   --upgrade-from COMMIT  where rolling-upgrade starts (default: the previous tag)
+  --probe                also time the interruptions with a client that adds no timeouts
   --json                 print the report as JSON
 
 Faults:
@@ -59,6 +60,7 @@ export interface ProofArguments {
   readonly volumeRounds: number | null;
   readonly seed: number;
   readonly upgradeFrom: string | null;
+  readonly probe: boolean;
   readonly json: boolean;
 }
 
@@ -76,10 +78,11 @@ export function parseArguments(words: readonly string[]): ProofArguments {
       volumes: text,
       seed: text,
       "upgrade-from": text,
+      probe: { type: "boolean" },
       json: { type: "boolean" },
     },
   });
-  const { scenarios = "singles,pairs", engine = "holdfast", seed = "1", clients, json = false } = values;
+  const { scenarios = "singles,pairs", engine = "holdfast", seed = "1", clients, probe = false, json = false } = values;
   if (!/^\d+$/.test(seed) || Number(seed) > MAX_SEED)
     throw new Error(`--seed is "${seed}", but must be a whole number from 0 to ${MAX_SEED}.`);
   const minutes = values.minutes === undefined ? null : Number(values.minutes);
@@ -107,6 +110,7 @@ export function parseArguments(words: readonly string[]): ProofArguments {
     minutes,
     seed: Number(seed),
     upgradeFrom: values["upgrade-from"] ?? null,
+    probe,
     json,
   };
 }

@@ -10,6 +10,7 @@ import { SeededRandom } from "../src/core/base/random.ts";
 import { messageOf } from "../src/runtime/failure.ts";
 import { check } from "./checker/check.ts";
 import { PARTITIONS } from "./clients/load.ts";
+import { PromptProbe } from "./clients/prompt-probe.ts";
 import { guideConfig } from "./configs/guide.ts";
 import { chooseOverrides } from "./configs/overrides.ts";
 import { drainGroups, readLog, readOffsets, stopProducers } from "./final-state.ts";
@@ -81,15 +82,17 @@ export function experimentOf(scenario: Scenario, seed: number): Experiment {
   };
 }
 
-export async function runExperiment(experiment: Experiment, setup: Setup): Promise<Result> {
+export async function runExperiment(experiment: Experiment, setup: Setup, isProbed = false): Promise<Result> {
   const { name, isControl } = experiment;
   const bed = await Testbed.create(setup, experiment.configuration(setup.engine));
   try {
-    const history = await recordHistory(bed, experiment);
+    const probe = isProbed ? new PromptProbe(bed) : null;
+    const history = await recordHistory(bed, experiment, probe);
     await bed.killProcesses();
     const anomalies = history.logs.length === 0 ? null : check(history);
     const alerts = bed.operator?.firedAlerts;
-    const result = judge(name, { events: history.events, anomalies, problems: bed.problems, alerts }, isControl);
+    const judged = judge(name, { events: history.events, anomalies, problems: bed.problems, alerts }, isControl);
+    const result = { ...judged, longestStallMs: { ...judged.longestStallMs, ...probe?.longestStallMs } };
     return result.passed ? result : { ...result, evidence: await saveEvidence(bed, history) };
   } finally {
     await bed.close();
@@ -97,13 +100,15 @@ export async function runExperiment(experiment: Experiment, setup: Setup): Promi
 }
 
 /** Runs an experiment. It continues after a problem where it can, because an anomaly may explain the problem. */
-async function recordHistory(bed: Testbed, experiment: Experiment): Promise<History> {
+async function recordHistory(bed: Testbed, experiment: Experiment, probe: PromptProbe | null): Promise<History> {
   const onProblem = (error: unknown): void => void bed.problems.push(messageOf(error));
   const logs: FinalLog[] = [];
   let offsets: History["offsets"] = {};
   try {
     await start(bed, experiment);
+    await probe?.start();
     await experiment.disturb(bed).catch(onProblem);
+    probe?.stop();
     if (!experiment.isControl) {
       await stopProducers(bed).catch(onProblem);
       await drainGroups(bed).catch(onProblem);

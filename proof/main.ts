@@ -2,6 +2,7 @@ import { constants } from "node:os";
 import { Starter } from "../src/cli/launch/starter.ts";
 import { messageOf } from "../src/runtime/failure.ts";
 import { HELP, type ProofArguments, parseArguments } from "./arguments.ts";
+import { PROBE } from "./clients/prompt-probe.ts";
 import { type Experiment, experimentOf, runExperiment } from "./experiment.ts";
 import { makePlan, type Plan } from "./plan.ts";
 import { formatFailure, formatReport, type Report } from "./report.ts";
@@ -55,11 +56,11 @@ async function prove(options: ProofArguments, plan: Plan): Promise<Report> {
   for (const experiment of experiments) {
     log(`[${results.length + 1}/${experiments.length}] ${experiment.name}`);
     const start = performance.now();
-    const result = await runExperiment(experiment, setup);
+    const result = await runExperiment(experiment, setup, options.probe);
     log(`  ${result.passed ? `ok in ${Math.round((performance.now() - start) / 1000)} s` : formatFailure(result)}`);
     results.push(result);
   }
-  const clients = setup.libraries.map(({ name }) => name);
+  const clients = [...setup.libraries.map(({ name }) => name), ...(options.probe ? [PROBE] : [])];
   const ofSoak = { resources: soak?.samples ?? null, soak: soak?.figures ?? null };
   return { engine, network: setup.network, seed, clients, results, skipped, ...ofSoak };
 }

@@ -6,7 +6,7 @@ import type { DiskOperation } from "../../src/core/storage/files/forwarding-disk
 import { StoryCluster } from "./story/cluster.ts";
 import { hangOneSync } from "./story/disks.ts";
 import { topicCreation } from "./story/topics.ts";
-import { KINDS, type Kind, type Worker, Workload } from "./story/workload.ts";
+import { KINDS, type Kind, simulatedWorkload, type Worker } from "./story/workload.ts";
 
 const LIMIT_MS = 5000;
 /** Time for which a fault is watched if the clients recover, and if they do not, in ms. */
@@ -69,7 +69,7 @@ function startClients(
     { role: "coordinator", replicas: [other, victim, one], coordinator: victim },
   ];
   for (const { role, replicas } of roles) cluster.createTopic(role, replicas);
-  const load = new Workload(cluster);
+  const load = simulatedWorkload(cluster);
   return new Map(
     roles.map(({ role, coordinator }) => [
       role,

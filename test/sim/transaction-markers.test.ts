@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis } from "../../src/core/protocol/apis.ts";
 import { StoryCluster } from "./story/cluster.ts";
 import { addPartition, coordinatorOf, TRANSACTIONAL } from "./story/transactions.ts";
-import { Workload } from "./story/workload.ts";
+import { simulatedWorkload } from "./story/workload.ts";
 
 test("a marker that was sent to a vanished leader goes to the next leader as soon as there is one", () => {
   // With one replica, the coordinator's decision does not wait for the vanished broker.
@@ -66,7 +66,7 @@ for (const [what, topics] of [
     cluster.reassign([1, 2], "__transaction_state");
     cluster.run(1000);
     cluster.electPreferred("__transaction_state");
-    const load = new Workload(cluster);
+    const load = simulatedWorkload(cluster);
     const init = { transactionalId, transactionTimeoutMs: 60_000 };
     const { producerId, producerEpoch } = cluster.request(1, Apis.InitProducerId, 5, init);
     const producer = { transactionalId, producerId, producerEpoch };
@@ -92,7 +92,7 @@ for (const [what, topics] of [
 test("transactions end although one partition always commits its markers far later than another", () => {
   const cluster = new StoryCluster({ properties: { "holdfast.journal.bytes": "0" } }).boot();
   for (const name of ["fast", "slow"]) cluster.createTopic(name, [2, 3]);
-  const load = new Workload(cluster);
+  const load = simulatedWorkload(cluster);
   const untilUs = Number.POSITIVE_INFINITY;
   // The other producers keep a request in flight, so that a repeated marker has company.
   for (const id of [2, 3]) cluster.disk(id).behaviour.syncUs = 60_000;

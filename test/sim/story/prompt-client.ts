@@ -1,13 +1,29 @@
-import { PeerLink } from "../../../src/core/client/peer-link.ts";
-import type { HostPort } from "../../../src/core/config/node-config.ts";
-import type { Ports } from "../../../src/core/ports/index.ts";
 import { type Api, Apis, type ResponseOf } from "../../../src/core/protocol/apis.ts";
 import { ErrorCode } from "../../../src/core/protocol/errors.ts";
 import type { Input } from "../../../src/core/protocol/schema.ts";
-import type { StoryCluster } from "./cluster.ts";
 
 /** Delay before a retry, and between two requests for metadata, in ms. */
 const RETRY_MS = 100;
+
+/** A connection that is opened on the first call, and again after it has ended. */
+export interface PromptLink {
+  call<A extends Api>(
+    api: A,
+    version: number,
+    body: Input<A["request"]>,
+    handler: { onResponse(response: ResponseOf<A>): void; onNoResponse(): void },
+  ): void;
+  close(): void;
+}
+
+/** The simulated or real network and time of a `PromptClient`. */
+export interface Transport {
+  readonly brokerIds: readonly number[];
+  nowMs(): number;
+  wallMs(): number;
+  after(ms: number, onTimer: () => void): void;
+  linkTo(id: number, clientId: string): PromptLink;
+}
 
 /** A request for the leader of a partition. */
 export interface Call<A extends Api> {
@@ -24,25 +40,30 @@ export interface Call<A extends Api> {
  * as the partition has another leader, and retries after every error.
  */
 export class PromptClient {
-  private readonly ports: Ports;
-  private readonly brokers: ReadonlyMap<number, HostPort>;
-  private readonly links = new Map<string, PeerLink>();
+  readonly transport: Transport;
+  private readonly links = new Map<string, PromptLink>();
   private readonly leaders = new Map<string, { readonly leaderId: number; readonly leaderEpoch: number }>();
   /** The partition of the request that is in flight on each link. */
-  private readonly inFlight = new Map<PeerLink, string>();
+  private readonly inFlight = new Map<PromptLink, string>();
 
-  constructor(cluster: StoryCluster) {
-    ({ ports: this.ports, brokers: this.brokers } = cluster.createClient());
-    for (const id of this.brokers.keys()) this.poll(id);
+  constructor(transport: Transport) {
+    this.transport = transport;
+    for (const id of transport.brokerIds) this.poll(id);
   }
 
-  after(ms: number, onTimer: () => void): void {
-    this.ports.timers.schedule(ms, { onTimer });
+  /** Returns the known leaders of a topic's partitions, up to the first partition without one. */
+  leadersOf(topic: string): number[] {
+    const ids: number[] = [];
+    for (;;) {
+      const leader = this.leaders.get(`${topic}-${ids.length}`);
+      if (leader === undefined) return ids;
+      ids.push(leader.leaderId);
+    }
   }
 
   /** Repeats a request until it succeeds. Each `clientId` has its own connections. */
   send<A extends Api>(clientId: string, call: Call<A>, done: (response: ResponseOf<A>) => void): void {
-    const retry = (): void => this.after(RETRY_MS, () => this.send(clientId, call, done));
+    const retry = (): void => this.transport.after(RETRY_MS, () => this.send(clientId, call, done));
     const key = `${call.topic}-${call.partition}`;
     const leaderId = this.leaders.get(key)?.leaderId ?? -1;
     if (leaderId < 0) {
@@ -65,7 +86,7 @@ export class PromptClient {
   }
 
   private poll(id: number): void {
-    const again = (): void => this.after(this.brokers.size * RETRY_MS, () => this.poll(id));
+    const again = (): void => this.transport.after(this.transport.brokerIds.length * RETRY_MS, () => this.poll(id));
     const onResponse = (response: ResponseOf<typeof Apis.Metadata>): void => {
       this.learn(response);
       again();
@@ -84,10 +105,7 @@ export class PromptClient {
     }
   }
 
-  private linkTo(id: number, clientId: string): PeerLink {
-    return this.links.getOrInsertComputed(
-      `${id} ${clientId}`,
-      () => new PeerLink(this.ports, { ...(this.brokers.get(id) as HostPort), clientId, requestTimeoutMs: 30_000 }),
-    );
+  private linkTo(id: number, clientId: string): PromptLink {
+    return this.links.getOrInsertComputed(`${id} ${clientId}`, () => this.transport.linkTo(id, clientId));
   }
 }
