@@ -97,14 +97,16 @@ export async function describeTransaction(admin: Admin, transactionalId: string)
  * Returns hanging transactions. A transaction is hanging if it is open in a partition, no
  * coordinator will end it, and it has written nothing for longer than the maximum transaction
  * timeout. `unreportedPartitions` lists the partitions whose leader did not report its producers.
+ * `isIncomplete` means that this had another reason than the user's rights.
  */
 export async function findHangingTransactions(
   admin: Admin,
-): Promise<{ hanging: OpenTransaction[]; unreportedPartitions: readonly string[] }> {
-  const { open, unreportedPartitions } = await openTransactions(admin, null);
+): Promise<{ hanging: OpenTransaction[]; unreportedPartitions: readonly string[]; isIncomplete: boolean }> {
+  const { open, unreportedPartitions, denied } = await openTransactions(admin, null);
   const old = open.length === 0 ? [] : open.filter(await olderThanMaxTimeout(admin));
   const owners = await findOwners(admin, old);
-  return { hanging: old.filter((each) => !owners.has(ownerKey(each))), unreportedPartitions };
+  const hanging = old.filter((each) => !owners.has(ownerKey(each)));
+  return { hanging, unreportedPartitions, isIncomplete: unreportedPartitions.length > denied };
 }
 
 /**
@@ -238,10 +240,11 @@ async function connectToLeader(admin: Admin, { topic, partition }: TopicPartitio
 export async function openTransactions(
   admin: Admin,
   wanted: readonly TopicPartition[] | null,
-): Promise<{ open: OpenTransaction[]; unreportedPartitions: string[] }> {
+): Promise<{ open: OpenTransaction[]; unreportedPartitions: string[]; denied: number }> {
   const open: OpenTransaction[] = [];
   const unreportedPartitions: string[] = [];
-  if (wanted?.length === 0) return { open, unreportedPartitions };
+  let denied = 0;
+  if (wanted?.length === 0) return { open, unreportedPartitions, denied };
   const names = wanted === null ? null : new Set(wanted.map(nameOf));
   const { topics } = await admin.metadata(wanted === null ? null : [...groupPartitionsByTopic(wanted).keys()]);
   const byLeader = new Map<number, TopicPartition[]>();
@@ -266,6 +269,7 @@ export async function openTransactions(
         const response = await link.call(Apis.DescribeProducers, { topics: request });
         for (const { name: topic, partitions } of response.topics) {
           for (const { partitionIndex: partition, errorCode, activeProducers } of partitions) {
+            if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) denied++;
             if (errorCode !== ErrorCode.NONE)
               unreportedPartitions.push(
                 errorFailure(errorCode, null, `${topic}-${partition}`, onTopic("read", topic)).message,
@@ -285,7 +289,7 @@ export async function openTransactions(
     }),
   );
   open.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
-  return { open, unreportedPartitions: unreportedPartitions.sort() };
+  return { open, unreportedPartitions: unreportedPartitions.sort(), denied };
 }
 
 /**

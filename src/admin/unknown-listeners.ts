@@ -20,7 +20,7 @@ export async function unknownListenerWarnings(
     known = await fetchListenerNames(admin, resource);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return [`The listener names were not checked. ${error.message}`];
+    return [`The names of the listeners cannot be checked. ${error.message}`];
   }
   const added = listenerNames(changes.find(({ name }) => name === "listeners")?.value ?? "");
   return prefixed

@@ -11,6 +11,7 @@ import {
   waitForDirectoryMoves,
 } from "../admin/directory-moves.ts";
 import { formatBytes } from "../console/units.ts";
+import { noteUnfinished } from "./missed-target.ts";
 import { note, print, printJson } from "./output/output.ts";
 import type { Throttle } from "./reassignments/throttle-option.ts";
 
@@ -70,7 +71,7 @@ export async function cancelDirectoryMoves(admin: Admin, moves: readonly Directo
       if (await hasDirectoryMoveRate(admin, broker)) await releaseRates(admin, [broker]);
   } catch (error) {
     if (!(error instanceof DeniedFailure)) throw error;
-    note(`A throttle may remain. ${error.message}`);
+    noteUnfinished(`A throttle may remain. ${error.message}`);
   }
 }
 

@@ -116,7 +116,7 @@ test("an exactly-once application resumes on restored nodes, with the same users
   const original = await makeNodes(context, false);
   for (const id of IDS) await original.group.format(id);
   await original.start();
-  await original.run(`user create admin --password=${security.password}`);
+  await original.run(`user create admin --force --password=${security.password}`);
   await original.run("user create backup --password secret");
   await original.run("topic create input --partitions 1 --replication-factor 2");
   await original.run("topic create output --partitions 3 --replication-factor 3");

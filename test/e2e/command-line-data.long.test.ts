@@ -71,9 +71,13 @@ test("a consumer group resumes from its committed offsets, including those set b
   assert.equal(await cli.out(...read), "", "a dry run changes nothing");
   assert.equal((await reset("--shift-by", "-2")).after, 1);
   assert.equal(await cli.out(...read), "b\nc\n");
-  assert.equal((await reset("--to-offset", "99")).after, 3, "limited to the log's end");
-  const beyond = await cli.run(["group", "reset", "turns", "--topic", "orders:0", "--to-offset", "99"]);
-  assert.match(beyond.stderr, /Offset 99 is outside orders-0, so 3 is used/);
+  assert.equal((await reset("--shift-by", "-10")).after, 0, "no record lies before offset 0");
+  for (const option of ["--to-offset", "--shift-by"]) {
+    const beyond = await cli.run(["group", "reset", "turns", "--topic", "orders:0", option, "99"]);
+    assertRejected(beyond, 1, /Offset 99 is outside orders-0, whose nearest offset is 3\.\n.*--force/);
+  }
+  const forced = await reset("--to-offset", "99", "--force");
+  assert.deepEqual([forced.before, forced.after], [0, 3]);
   assert.equal((await reset("--to-datetime", "2020-01-01T00:00:00Z")).after, 0);
   assert.equal((await reset("--to-datetime", "2099-01-01T00:00:00Z")).after, 3);
   assert.equal((await reset("--to-earliest")).before, 3);
@@ -82,7 +86,7 @@ test("a consumer group resumes from its committed offsets, including those set b
   assertRejected(await cli.run(["group", "describe", "turns"]), 1, /Group turns does not exist/);
 });
 
-test("`group create` never overwrites offsets, whereas `group reset` creates a missing group and says so", async () => {
+test("`group create` never overwrites offsets, and `group reset` creates a missing group only with --create", async () => {
   await cli.out("group", "create", "fresh", "--topic", "orders:0", "--to-earliest");
   const again = await cli.run(["group", "create", "fresh", "--topic", "orders"]);
   assertRejected(again, 1, /^holdfast: Group fresh already has committed offsets\.\nUse `holdfast group reset`/);
@@ -92,7 +96,8 @@ test("`group create` never overwrites offsets, whereas `group reset` creates a m
   assert.equal(offsets[0].before, 0, "unchanged");
 
   const args = ["group", "reset", "frehs", "--topic", "orders:0", "--to-earliest"];
-  const { code, stderr } = await cli.run(args);
+  assertRejected(await cli.run(args), 1, /Group frehs does not exist\.\n.*--create/);
+  const { code, stderr } = await cli.run([...args, "--create"]);
   assert.equal(code, 0, stderr);
   assert.equal(stderr, "Group frehs did not exist and was created.\n");
   assert.equal((await cli.run(args)).stderr, "");
@@ -194,6 +199,9 @@ user alice, client-id app  request_percentage  0.5
   const limits = [{ name: "consumer_byte_rate", value: 2000 }];
   assert.deepEqual(await json("quota", "list"), [[{ clients: [{ type: "client-id", name: null }], limits }]]);
   assertRejected(await cli.run(["quota", "set", "--user", "alice", "producer_rate=5"]), 1, /producer_rate/);
+  const ofDefault = ["quota", "delete", "--client-id", "app", "consumer_byte_rate"];
+  assertRejected(await cli.run(ofDefault), 1, /no quota consumer_byte_rate for client-id app\..*\n.*--force/);
+  await cli.out(...ofDefault, "--force");
   await cli.out("quota", "delete", "--client-id", "*", "consumer_byte_rate");
 });
 

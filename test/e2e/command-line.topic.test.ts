@@ -12,7 +12,11 @@ test("topics can be created, listed, described and deleted from the command line
   const again = await holdfast(["topic", "create", "made"]);
   assert.equal(again.code, 1);
   assert.match(again.stderr, /made/);
-  assert.equal((await holdfast(["topic", "create", "made", "--if-not-exists"])).code, 0);
+  const ensure = (spec: string, ...flags: string[]) => holdfast(["topic", "create", spec, "--if-not-exists", ...flags]);
+  assert.equal((await ensure("made:2", "--config", "retention.ms=60000")).code, 0);
+  const other = await ensure("made:4", "--config", "retention.ms=-1");
+  assert.equal(other.code, 1);
+  assert.match(other.stderr, /partitions: 2 instead of 4\.\n.*retention\.ms: 60000 instead of -1\.\n.*--force/);
   const described = JSON.parse((await holdfast(["topic", "describe", "made", "--json"])).stdout);
   assert.equal(described[0].partitions.length, 2);
   assert.equal(described[0].partitions[0].replicas.length, 3);

@@ -72,11 +72,13 @@ test("the command that an error suggests grants the missing right", async () => 
   assert.equal((await target.run("config describe topic/salaries")).code, 0);
 });
 
-test("`config alter` warns about a listener that the broker does not have", async () => {
+test("`config alter` needs --force for a listener that the broker does not have", async () => {
   await target.grantOnly([onCluster("alter-configs"), onCluster("describe-configs")]);
-  const alter = (listener: string) =>
-    target.run(`config alter broker/1 listener.name.${listener}.ssl.keystore.password=sesame`);
-  const { stdout, stderr } = await alter("client");
+  const alter = (listener: string, flags = "") =>
+    target.run(`config alter broker/1 listener.name.${listener}.ssl.keystore.password=sesame${flags}`);
+  assert.match((await alter("client")).stderr, /has no effect.*\nNothing was changed\. Add --force/);
+  assert.doesNotMatch((await target.run("config describe broker/1")).stdout, /listener\.name\.client\./);
+  const { stdout, stderr } = await alter("client", " --force");
   assert.match(stdout, /password = \[hidden\]/);
   assert.match(stderr, /listener\.name\.client\.ssl\.keystore\.password has no effect.* clients, controller\./);
   assert.equal((await alter("clients")).stderr, "");
@@ -106,7 +108,7 @@ test("a user who may not remove a throttle can cancel its move, and learns that 
   const preview = await target.run(`topic reassign ${topic} --cancel --dry-run --json`);
   assert.deepEqual(JSON.parse(preview.stdout), { topic, dryRun: true, cancelled: 1 });
   const { code, stdout, stderr } = await target.run(`topic reassign ${topic} --cancel --json`);
-  assert.equal(code, 0, stderr);
+  assert.equal(code, 1, stderr);
   assert.deepEqual(JSON.parse(stdout), { topic, dryRun: false, cancelled: 1 });
   assert.match(stderr, /The throttle stays.*lacks AlterConfigs on topic throttled/);
   assert.deepEqual(await fetchReassignments(admin, topic), []);

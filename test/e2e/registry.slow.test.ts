@@ -194,7 +194,9 @@ test("schema registers, checks, shows and deletes schemas", async () => {
   const checked = await cli.run(["schema", "check", "bills-value", await bill("string")]);
   assert.equal(checked.code, 1);
   assert.match(checked.stdout, /cannot read version 1 at Bill.net: Money cannot be read as string/);
-  assert.match(await cli.out("schema", "check", "bils-value", await file("s.avsc", '"int"')), /has no versions/);
+  const misspelt = ["schema", "check", "bils-value", await file("s.avsc", '"int"')];
+  assert.match((await cli.run(misspelt)).stderr, /has no versions, so nothing was checked\.\n.*--allow-new/);
+  assert.match(await cli.out(...misspelt, "--allow-new"), /has no versions/);
   await cli.out("schema", "compatibility", "bills-value", "--set", "NONE");
   assert.equal(await cli.out("schema", "compatibility"), "BACKWARD\n");
   await cli.out("schema", "register", "bills-value", await bill("string"));

@@ -56,14 +56,29 @@ test("a group's member gets no delegation token, which would escape the group's 
 });
 
 test("removing access that the broker's file grants names the config", async () => {
-  await cluster.run("user create filed");
+  await cluster.run("user create filed --force");
   for (const said of [/PLAIN; only the SCRAM passwords were deleted/, /still log in with PLAIN\./]) {
     const { code, stderr } = await cluster.attempt("user delete filed");
     assert.equal(code, 1);
     assert.match(stderr, said);
     assert.match(stderr, /user_filed from listener.name.clients.plain.sasl.jaas.config/);
   }
-  assert.match((await cluster.attempt("acl delete --principal User:admin")).stderr, /edit super.users/);
+});
+
+test("a change of ACLs that would miss its goal is refused without --force", async () => {
+  const denial = "--principal User:admin --operation read --topic secret --deny";
+  for (const [line, problem] of [
+    [`acl create ${denial}`, /edit super.users/],
+    ["acl delete --principal User:admin", /edit super.users/],
+    ["acl delete --principal User:misspelt", /No ACL matches/],
+  ] as const) {
+    const { code, stderr } = await cluster.attempt(line);
+    assert.equal(code, 1, line);
+    assert.match(stderr, problem);
+    assert.match(stderr, /Add --force/);
+  }
+  assert.equal((await cluster.attempt(`acl list ${denial}`)).stdout, "");
+  await cluster.run(`acl create ${denial} --force`, `acl delete ${denial}`, "acl delete --principal User:no --force");
 });
 
 test("the registry's own listener serves nothing else, and the other listener keeps its routes", async () => {

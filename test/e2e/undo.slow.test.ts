@@ -122,7 +122,7 @@ for (const mistake of MISTAKES) {
         await untilServing(cluster);
       });
       await until("several segments are full", 120_000, async () => load.committed.size >= 100);
-      await out("group", "reset", `${topic}-readers`, "--topic", topic, "--to-offset", "40");
+      await out("group", "reset", `${topic}-readers`, "--topic", topic, "--to-offset", "40", "--create", "--force");
       if (mistake === "shortened") {
         await out("topic", "alter", topic, "--config", "retention.ms=1");
         await until("records are removed from both partitions", 120_000, async () => {
@@ -163,7 +163,7 @@ test("a producer and a consumer keep running while their recreated topic is repl
   const read = new Set<string>();
   await producer.connect();
   await send("old 0", "old 1", "old 2", "old 3");
-  await out("group", "reset", "behind", "--topic", topic, "--to-offset", "1");
+  await out("group", "reset", "behind", "--topic", topic, "--to-offset", "1", "--create");
   await out("topic", "delete", topic);
   await makeTopic(cluster, `${topic}:1:3`);
   await send("interim 0", "interim 1", "interim 2");

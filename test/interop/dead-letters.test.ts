@@ -73,13 +73,22 @@ test("`group reset` restores exported offsets, and copies another group's", asyn
   await writeFile(file, await run("group", "export", "audit"));
   await run("group", "reset", "audit", "--all-topics", "--to-earliest");
   assert.match(await run("group", "reset", "audit", "--from-file", file), /^bills +1 +0 +1$/m);
-  await run("group", "reset", "copy", "--from-group", "audit", "--topic", "bills:1");
+  await run("group", "reset", "copy", "--from-group", "audit", "--topic", "bills:1", "--create");
   assert.equal(await run("group", "export", "copy"), "bills,1,1\n");
-  const piped = ["group", "reset", "piped", "--from-file", "-", "--bootstrap-server", cluster.bootstrapServers];
+  const piped = [
+    "group",
+    "reset",
+    "piped",
+    "--create",
+    "--from-file",
+    "-",
+    "--bootstrap-server",
+    cluster.bootstrapServers,
+  ];
   assert.match((await cli.run(piped, "\ufeffbills,1,1\r\n")).stdout, /^bills +1 +- +1$/m);
   assert.match((await cli.run([...piped, "--topic", "bill"], "bills,1,1")).stderr, /no saved offset for bill\./);
   const partial = ["group", "reset", "audit", "--from-group", "copy", "--bootstrap-server", cluster.bootstrapServers];
-  assert.match((await cli.run(partial)).stderr, /lacks bills-0, where the group keeps its offsets/);
+  assert.match((await cli.run(partial)).stderr, /lacks bills-0, where the group keeps its offsets.*\n.*--force/);
 });
 
 test("Spring Kafka's dead letters go back once, also from behind a retry topic", {

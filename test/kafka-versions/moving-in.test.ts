@@ -211,7 +211,7 @@ test("a dynamic access config stops the start, and a forgotten limit holds reten
     await sender.send([{ key: null, value: Buffer.from("old"), timestamp: Date.UTC(2020, 0) }]);
   });
   await deployment.run(
-    `config alter broker/1 ${dynamic}=required listener.name.secure.ssl.truststore.location=missing.pem`,
+    `config alter broker/1 ${dynamic}=required listener.name.secure.ssl.truststore.location=missing.pem --force`,
   );
   await eventually("doctor says no-go", async () =>
     assert.match(await deployment.run("doctor --from-kafka", 1), /^no .*client\.auth/m),

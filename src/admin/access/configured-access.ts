@@ -21,14 +21,22 @@ export async function plainConfigsOf(admin: Admin, user: string): Promise<string
   return [...new Set(logins.filter(({ users }) => users.includes(user)).map(({ config }) => config))];
 }
 
-/** Returns why the ACLs of these principals have no effect, as one sentence each. */
-export async function ineffectiveAclNotes(admin: Admin, principals: readonly (string | null)[]): Promise<string[]> {
+/**
+ * Returns why the ACLs of these principals have no effect, as one sentence each. With `goal`, only the reasons why a
+ * change that should allow or forbid something would not.
+ */
+export async function ineffectiveAclNotes(
+  admin: Admin,
+  principals: readonly (string | null)[],
+  goal?: "allow" | "forbid",
+): Promise<string[]> {
   const reports = await fetchConfiguredAccess(admin);
   const knowsGroups = reports.length > 0 && reports.every(({ hasGroupsClaim }) => hasGroupsClaim);
   return [...new Set(principals)].flatMap((principal) => {
     if (principal?.startsWith("Group:") && !knowsGroups)
       return `ACLs for ${principal} allow and deny nothing, unless all brokers are Holdfast's, offer OAUTHBEARER, and set holdfast.oauth.groups.claim.name.`;
-    if (principal === null || !reports.some(({ superUsers }) => superUsers.includes(principal))) return [];
+    if (goal === "allow" || principal === null || !reports.some(({ superUsers }) => superUsers.includes(principal)))
+      return [];
     return `${principal} may do everything, whatever the ACLs say. To change that, edit super.users on all nodes.`;
   });
 }

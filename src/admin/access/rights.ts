@@ -63,14 +63,20 @@ export function deniedRight(errorCode: number, needs: readonly Right[]): Right |
 /**
  * Runs `work`, which requires `needs`. Most operations first look up their resource, so a user
  * without any right is denied Describe. The error then names the right in `needs` instead, because
- * Read, Write, Delete and Alter all include Describe.
+ * Read, Write, Delete and Alter all include Describe, and AlterConfigs includes DescribeConfigs.
  */
 export async function needing<R>(needs: readonly Right[], work: () => Promise<R>): Promise<R> {
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof DeniedFailure) || error.right.operation !== "describe") throw error;
-    const needed = needs.find(({ type, name }) => type === error.right.type && name === error.right.name);
+    if (!(error instanceof DeniedFailure) || !error.right.operation.startsWith("describe")) throw error;
+    const isOnConfigs = ({ operation }: Right): boolean => operation.endsWith("-configs");
+    const needed = needs.find(
+      (each) =>
+        each.type === error.right.type &&
+        each.name === error.right.name &&
+        isOnConfigs(each) === isOnConfigs(error.right),
+    );
     throw needed === undefined ? error : new DeniedFailure(error.what, needed, error.errorCode);
   }
 }

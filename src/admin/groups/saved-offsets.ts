@@ -67,7 +67,9 @@ function describeUntouched(places: readonly TopicPartition[]): string[] {
 /** Names the saved offsets, which are the plans' `before`, that lie outside their logs. */
 export function describeClamped(plans: readonly Reset[]): string[] {
   return plans.flatMap((each) =>
-    each.before === each.after ? [] : `Offset ${each.before} is outside ${nameOf(each)}, so ${each.after} is used.`,
+    each.before === each.after
+      ? []
+      : `Offset ${each.before} is outside ${nameOf(each)}, whose nearest offset is ${each.after}.`,
   );
 }
 

@@ -4,10 +4,11 @@ import { type Grant, presetGrants } from "../../admin/access/acl-presets.ts";
 import type { Acl } from "../../admin/access/acls.ts";
 import type { Admin } from "../../admin/admin.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ForceOptions } from "../missed-target.ts";
 import { nonEmpty } from "../options.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
-interface AclOptions extends CommonOptions {
+interface AclOptions extends CommonOptions, ForceOptions {
   readonly topic?: string;
   readonly group?: string;
   readonly transactionalId?: string;
@@ -29,9 +30,11 @@ export function define(): Command {
   addResourceOptions(acl.command("create").alias("alter").description("add an ACL"))
     .option("--producer", "add what a producer needs on --topic, and on any --transactional-id")
     .option("--consumer", "add what a consumer needs on --topic and --group")
+    .option("--force", "add an entry although it has no effect on this principal")
     .addHelpText("after", "\nExample:\n  holdfast acl create --topic orders --principal User:billing --operation read")
     .action(create);
   addResourceOptions(acl.command("delete").description("delete the entries that match"))
+    .option("--force", "succeed although no entry matches, or the principal is a super user")
     .addHelpText("after", "\nExample:\n  holdfast acl delete --principal User:billing")
     .action(remove);
   return acl;
@@ -90,6 +93,7 @@ async function create(options: AclOptions): Promise<void> {
   );
   await withAdmin(options, async (admin) => {
     const { createAcl } = await import("../../admin/access/acls.ts");
+    await requireEffect(admin, options, options.deny ? "forbid" : "allow");
     for (const acl of acls) await createAcl(admin, acl);
     await show(acls, options);
     await noteIneffective(admin, [options.principal ?? null]);
@@ -134,13 +138,30 @@ async function remove(options: AclOptions): Promise<void> {
     throw new Failure("This would delete every ACL.", "Specify a resource or a --principal.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
     const { deleteAcls } = await import("../../admin/access/acls.ts");
+    const { refuseUnlessForced } = await import("../missed-target.ts");
+    // A group's entries can always go, because they grant nothing where they have no effect.
+    if (!options.deny && !options.principal?.startsWith("Group:")) await requireEffect(admin, options, "forbid");
     const deleted = await deleteAcls(admin, filter);
+    const problem = "No ACL matches. `holdfast acl list` shows all; those for a prefix need --prefixed.";
+    refuseUnlessForced(deleted.length === 0 ? [problem] : [], options, "accept that");
     await show(deleted, options);
     await noteIneffective(
       admin,
       [filter, ...deleted].map(({ principal }) => principal),
     );
   });
+}
+
+async function requireEffect(admin: Admin, options: AclOptions, goal: "allow" | "forbid"): Promise<void> {
+  // With --force, `noteIneffective` prints the reasons.
+  if (options.force) return;
+  const { ineffectiveAclNotes } = await import("../../admin/access/configured-access.ts");
+  const { refuseUnlessForced } = await import("../missed-target.ts");
+  refuseUnlessForced(
+    await ineffectiveAclNotes(admin, [options.principal ?? null], goal),
+    options,
+    "change the ACLs anyway",
+  );
 }
 
 async function noteIneffective(admin: Admin, principals: readonly (string | null)[]): Promise<void> {

@@ -17,6 +17,7 @@ export function define(): Command {
     run("list", options),
   );
   addMoveOptions(add("balance", "even out replicas and leaders with few moves, such as after adding a broker"))
+    .option("--force", "leave out the empty brokers that do not respond")
     .addHelpText("after", "\nExamples:\n  holdfast broker balance --dry-run\n  holdfast broker balance --throttle 20MB")
     .action((options: Options) => run("balance", options));
   addMoveOptions(add("drain", "move all replicas off a broker, and keep new ones away"))

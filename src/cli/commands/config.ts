@@ -1,14 +1,14 @@
 import { Command } from "commander";
 import type { ConfigChange, ConfigReport, Resource } from "../../admin/configs.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ForceOptions } from "../missed-target.ts";
 import { assignment, each, nonEmpty, nonEmptyName } from "../options.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 const RESOURCES = `
 Resources with configs: topic/NAME, broker/ID, broker (the defaults of all brokers), group/NAME, broker-logger/ID, client-metrics/NAME.`;
 
-export interface AlterOptions extends CommonOptions {
-  readonly dryRun?: boolean;
+export interface AlterOptions extends CommonOptions, ForceOptions {
   readonly yes?: boolean;
 }
 
@@ -41,6 +41,7 @@ export function define(): Command {
   );
   addPreviewOptions(alterCommand)
     .option("--delete <name>", "reset this config to its default; repeatable", each(nonEmpty("--delete")), [])
+    .option("--force", "set a config for a listener that the brokers do not have yet")
     .addHelpText(
       "after",
       `${RESOURCES}\n
@@ -133,6 +134,8 @@ export async function alterResource(
   await withAdmin(options, async (admin) => {
     const { note, print, printJson } = await import("../output/output.ts");
     const changed = resource.type === "broker" ? await withoutSecrets(changes) : changes;
+    const { refuseUnlessForced } = await import("../missed-target.ts");
+    refuseUnlessForced(await unknownListenerWarnings(admin, resource, changes), options, "set it anyway");
     if (options.dryRun === true) {
       const { previewConfigChange } = await import("../../admin/retention/change-preview.ts");
       const { previewLines } = await import("../../console/retention-text.ts");
@@ -145,7 +148,6 @@ export async function alterResource(
     const { confirmConfigChange } = await import("../retention/confirm-change.ts");
     await confirmConfigChange(admin, resource, changes, options);
     await alterConfigs(admin, resource, changes);
-    for (const warning of await unknownListenerWarnings(admin, resource, changes)) note(warning);
     if (options.json) printJson({ type: resource.type, name: resource.name, changed });
     else print(changesText(resource, changed));
   });

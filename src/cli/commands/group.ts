@@ -6,11 +6,12 @@ import type { Reset, ResetTarget } from "../../admin/groups/groups.ts";
 import { formatOffsets, type SavedOffset } from "../../admin/groups/offsets-file.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
 import { formatTime, timeParser } from "../instant.ts";
+import type { ForceOptions } from "../missed-target.ts";
 import { assignment, each, integer, nonEmpty, nonEmptyName } from "../options.ts";
 import { addPrune } from "../prune/command.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
-interface ResetOptions extends CommonOptions {
+interface ResetOptions extends CommonOptions, ForceOptions {
   readonly topic: string[];
   readonly allTopics?: boolean;
   readonly toEarliest?: boolean;
@@ -20,7 +21,7 @@ interface ResetOptions extends CommonOptions {
   readonly toDatetime?: number;
   readonly fromFile?: string;
   readonly fromGroup?: string;
-  readonly dryRun?: boolean;
+  readonly create?: boolean;
 }
 
 type Target =
@@ -91,12 +92,12 @@ export function define(): Command {
     )
     .option("--from-file <file>", "to the offsets that `group export` saved; - for stdin", nonEmpty("--from-file"))
     .option("--from-group <group>", "to the committed offsets of another group", nonEmpty("--from-group"))
+    .option("--create", "create the group if it does not exist")
+    .option("--force", "use the nearest end for an offset outside the log, and accept a source that lacks progress")
     .option("--dry-run", "print the new offsets without changing anything")
     .addHelpText(
       "after",
       `
-Offsets outside the log are moved to its nearest end.
-
 Examples:
   holdfast group reset billing --topic orders --to-earliest --dry-run
   holdfast group reset billing --topic orders:0,2 --shift-by -10
@@ -111,6 +112,7 @@ Examples:
       .argument("<group>", "name of the group", nonEmptyName("group")),
   )
     .option("--topic <topic>", "only TOPIC or TOPIC:0,1; repeatable", each(checkTopicOption), [])
+    .option("--force", "export a share group although it has finished records behind these offsets")
     .addHelpText(
       "after",
       "\nBrokers hide the offsets of topics that you may not describe.\n\nExample:\n  holdfast group export billing > billing.csv",
@@ -173,10 +175,18 @@ async function resetOffsets(name: string, options: ResetOptions, target: Target,
       const existing = await describeIfExists(admin, name);
       if (existing !== null && existing.members.length > 0) throw groupNotEmptyFailure(name);
       if (target.kind === "time") note(`Target time: ${formatTime(target.ms)}.`);
-      const resets = await plan(admin, name, options, target);
+      const { resets, problems } = await plan(admin, name, options, target);
       const isUnused = resets.every(({ before }) => before === null);
       if (mustBeNew && !isUnused)
         throw new Failure(`Group ${name} already has committed offsets.`, "Use `holdfast group reset` to change them.");
+      const isMissing = !mustBeNew && existing === null && isUnused;
+      if (isMissing && !options.create && !options.dryRun)
+        throw new Failure(
+          `Group ${name} does not exist.`,
+          "`holdfast group list` shows all groups. Add --create for a new one.",
+        );
+      const { refuseUnlessForced } = await import("../missed-target.ts");
+      refuseUnlessForced(problems, options, "reset the offsets anyway");
       if (options.dryRun !== true) await commitOffsets(admin, name, resets);
       if (options.json) {
         printJson({ group: name, dryRun: options.dryRun === true, offsets: resets });
@@ -185,33 +195,52 @@ async function resetOffsets(name: string, options: ResetOptions, target: Target,
         print(table(["topic", "partition", "before", "after"], rows));
         if (options.dryRun) note("Nothing was changed (--dry-run).");
       }
-      if (!mustBeNew && existing === null && isUnused)
+      if (isMissing)
         note(options.dryRun ? `Group ${name} does not exist.` : `Group ${name} did not exist and was created.`);
     },
     options.dryRun ? [] : needs,
   );
 }
 
-async function plan(admin: Admin, name: string, options: ResetOptions, target: Target): Promise<Reset[]> {
-  const [{ planReset }, { note }] = await loadModules();
+/** Returns the new offsets, and a sentence for each way in which they differ from the target. */
+async function plan(
+  admin: Admin,
+  name: string,
+  options: ResetOptions,
+  target: Target,
+): Promise<{ resets: Reset[]; problems: string[] }> {
+  const [{ planReset }] = await loadModules();
   const { describeClamped, exportOffsets, planImport } = await import("../../admin/groups/saved-offsets.ts");
+  const topics = chosenTopics(options);
   if (target.kind !== "file" && target.kind !== "group") {
-    const resets = await planReset(admin, name, chosenTopics(options), target);
-    if (target.kind === "offset")
-      for (const text of describeClamped(resets.map((each) => ({ ...each, before: target.by })))) note(text);
-    return resets;
+    const resets = await planReset(admin, name, topics, target);
+    if (target.kind !== "offset" && target.kind !== "shift") return { resets, problems: [] };
+    // A shift to before offset 0 misses no record.
+    const wanted = ({ before }: Reset): number =>
+      Math.max(0, target.by + (target.kind === "shift" ? (before ?? 0) : 0));
+    return { resets, problems: describeClamped(resets.map((each) => ({ ...each, before: wanted(each) }))) };
   }
+  const lost: string[] = [];
   const saved =
-    target.kind === "file" ? target.offsets : await exportOffsets(admin, target.name, chosenTopics(options), note);
-  const { resets, notes } = await planImport(admin, name, saved, chosenTopics(options));
-  for (const text of notes) note(text);
-  return resets.map(({ topic, partition, before, after }) => ({ topic, partition, before, after }));
+    target.kind === "file"
+      ? target.offsets
+      : await exportOffsets(admin, target.name, topics, (text) => lost.push(text));
+  const { resets, notes } = await planImport(admin, name, saved, topics);
+  return {
+    resets: resets.map(({ topic, partition, before, after }) => ({ topic, partition, before, after })),
+    problems: [...lost, ...notes],
+  };
 }
 
 async function printOffsets(name: string, options: ResetOptions): Promise<void> {
   const { exportOffsets } = await import("../../admin/groups/saved-offsets.ts");
-  const { note, print, printJson } = await import("../output/output.ts");
-  const offsets = await withAdmin(options, (admin) => exportOffsets(admin, name, chosenTopics(options), note));
+  const { refuseUnlessForced } = await import("../missed-target.ts");
+  const { print, printJson } = await import("../output/output.ts");
+  const lost: string[] = [];
+  const offsets = await withAdmin(options, (admin) =>
+    exportOffsets(admin, name, chosenTopics(options), (text) => lost.push(text)),
+  );
+  refuseUnlessForced(lost, options, "export the offsets anyway");
   if (options.json) printJson(offsets);
   else print(formatOffsets(offsets).trimEnd());
 }

@@ -1,11 +1,14 @@
 import { isIP } from "node:net";
 import { Command } from "commander";
+import { onCluster } from "../../admin/access/rights.ts";
+import type { Admin } from "../../admin/admin.ts";
 import type { QuotaChange, QuotaClient } from "../../admin/reports.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ForceOptions } from "../missed-target.ts";
 import { assignment, each, nonEmpty, nonEmptyName } from "../options.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
-interface QuotaOptions extends CommonOptions {
+interface QuotaOptions extends CommonOptions, ForceOptions {
   readonly user?: string;
   readonly clientId?: string;
   readonly ip?: string;
@@ -33,6 +36,7 @@ Examples:
     .action(set);
   addClientOptions(quota.command("delete").description("delete a client's quotas"))
     .argument("<name...>", "the quotas to delete", each(nonEmptyName("quota")))
+    .option("--force", "succeed although the client has no such quota")
     .addHelpText("after", `${NAMES}\n\nExample:\n  holdfast quota delete --client-id billing producer_byte_rate`)
     .action(remove);
   return quota;
@@ -92,11 +96,34 @@ async function remove(names: readonly string[], options: QuotaOptions): Promise<
 
 async function applyQuotaChanges(limits: readonly QuotaChange[], options: QuotaOptions): Promise<void> {
   const clients = selectedClients(options);
-  await withAdmin(options, async (admin) => {
-    const { alterQuotas } = await import("../../admin/access/quotas.ts");
-    await alterQuotas(admin, clients, limits);
-    if (options.json) (await import("../output/output.ts")).printJson({ clients, limits });
-  });
+  await withAdmin(
+    options,
+    async (admin) => {
+      const { alterQuotas } = await import("../../admin/access/quotas.ts");
+      const deleted = limits.filter(({ value }) => value === null);
+      if (deleted.length > 0 && !options.force) await requireQuotas(admin, clients, deleted);
+      await alterQuotas(admin, clients, limits);
+      if (options.json) (await import("../output/output.ts")).printJson({ clients, limits });
+    },
+    [onCluster("alter-configs")],
+  );
+}
+
+/** Throws a `Failure` unless the client has these quotas itself. Otherwise, another entry may go on limiting it. */
+async function requireQuotas(
+  admin: Admin,
+  clients: readonly QuotaClient[],
+  wanted: readonly QuotaChange[],
+): Promise<void> {
+  const { describeQuotas } = await import("../../admin/access/quotas.ts");
+  const { refuseUnlessForced } = await import("../missed-target.ts");
+  const textOf = (each: readonly QuotaClient[]): string => each.map(clientText).sort().join(", ");
+  const own = (await describeQuotas(admin)).quotas.find((each) => textOf(each.clients) === textOf(clients));
+  const missing = wanted.filter(({ name }) => !own?.limits.some((each) => each.name === name));
+  const problems = missing.map(
+    ({ name }) => `There is no quota ${name} for ${textOf(clients)}. \`holdfast quota list\` shows all.`,
+  );
+  refuseUnlessForced(problems, {}, "accept that");
 }
 
 function selectedClients({ user, clientId, ip }: QuotaOptions): QuotaClient[] {

@@ -1,10 +1,11 @@
 import type { Command } from "commander";
 import { Failure } from "../../runtime/failure.ts";
 import { confirmLoss } from "../confirm.ts";
+import { type ForceOptions, refuseUnlessForced } from "../missed-target.ts";
 import { each, topicName, wholeNumber } from "../options.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
-interface ElectOptions extends CommonOptions {
+interface ElectOptions extends CommonOptions, ForceOptions {
   readonly partition: number[];
   readonly unclean?: boolean;
   readonly yes?: boolean;
@@ -25,6 +26,7 @@ export function addElectCommand(topic: Command): void {
       [],
     )
     .option("--unclean", "elect a replica outside the ISR; acknowledged records that it lacks are lost")
+    .option("--force", "elect the leaders that can be elected, although others cannot")
     .option("--yes", "do not ask for confirmation")
     .addHelpText(
       "after",
@@ -57,6 +59,12 @@ async function elect(topic: string, options: ElectOptions): Promise<void> {
     for (const { partition, says } of plans) note(`${topic}-${partition}: ${says}`);
     const possible = plans.filter(({ elects }) => elects !== null);
     if (possible.length === 0) throw new Failure(`No leader can be elected for ${topic}.`);
+    const left = plans.filter(({ elects }) => elects === null).map(({ partition }) => `${topic}-${partition}`);
+    refuseUnlessForced(
+      left.length === 0 ? [] : [`No leader can be elected for ${left.join(", ")}.`],
+      options,
+      "elect the others",
+    );
     if (kind === "unclean" && options.yes !== true && !(await confirmLoss()))
       throw new Failure("No leader was elected. No records were lost.");
     const elected = await electLeaders(admin, kind, possible);

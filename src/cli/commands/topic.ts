@@ -44,7 +44,8 @@ export function define(): Command {
       wholeNumber("--replication-factor", 1, 100),
     )
     .option("--config <name=value>", "set a config of the topic; repeatable", each(assignment("--config")), [])
-    .option("--if-not-exists", "do nothing if the topic exists")
+    .option("--if-not-exists", "do nothing if the topic exists with the given values")
+    .option("--force", "with --if-not-exists, also accept a topic with other values")
     .addHelpText(
       "after",
       `
@@ -156,6 +157,7 @@ async function create(name: string, options: TopicOptions): Promise<void> {
   const { parseTopicSpec } = await import("../../admin/topics/topic-spec.ts");
   const { createTopic } = await import("../../admin/topics/topics.ts");
   const { parseAssignments } = await import("../../admin/topics/assignments.ts");
+  if (options.force && !options.ifNotExists) throw new Failure("--force needs --if-not-exists.", "", ExitCode.usage);
   const spec = parseTopicSpec(name);
   spec.partitions = mergeValues(spec.partitions, options.partitions, "--partitions", name);
   spec.replicationFactor = mergeValues(spec.replicationFactor, options.replicationFactor, "--replication-factor", name);
@@ -163,6 +165,11 @@ async function create(name: string, options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const { counted, print, printJson } = await import("../output/output.ts");
     const topic = await createTopic(admin, spec, configs, options.ifNotExists === true);
+    if (!topic.created && topic.partitions > 0) {
+      const { topicDifferences } = await import("../../admin/topics/topic-differences.ts");
+      const { refuseUnlessForced } = await import("../missed-target.ts");
+      refuseUnlessForced(await topicDifferences(admin, spec, configs), options, "keep the topic as it is");
+    }
     const outcome = topic.created ? "Created" : "Already exists:";
     const known = [
       ...(topic.partitions < 0 ? [] : [counted(topic.partitions, "partition")]),

@@ -43,7 +43,8 @@ async function list(options: CommonOptions): Promise<void> {
     const [{ findHangingTransactions, listTransactions, formatTransactionStart }, { note, print, printJson, table }] =
       await loadModules();
     const transactions = await listTransactions(admin);
-    const { hanging, unreportedPartitions } = await findHangingTransactions(admin);
+    const { hanging, unreportedPartitions, isIncomplete } = await findHangingTransactions(admin);
+    if (isIncomplete) process.exitCode = ExitCode.failure;
     if (options.json) return printJson({ transactions, hanging, unreportedPartitions });
     if (transactions.length > 0) {
       const rows = transactions.map((each) => [each.transactionalId, each.state, each.producerId, each.coordinator]);

@@ -1,9 +1,11 @@
 import { Command, Option } from "commander";
+import type { Admin } from "../../admin/admin.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { ForceOptions } from "../missed-target.ts";
 import { nonEmpty, nonEmptyName } from "../options.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
-interface PasswordOptions extends CommonOptions {
+interface PasswordOptions extends CommonOptions, ForceOptions {
   readonly mechanism: string;
   readonly password?: string;
   readonly passwordStdin?: boolean;
@@ -24,6 +26,7 @@ export function define(): Command {
     )
     .option("--password <password>", "the password (default: a random one, which is printed)", nonEmpty("--password"))
     .option("--password-stdin", "read the password from standard input")
+    .option("--force", "set it although the user's password for PLAIN stays valid")
     .addHelpText("after", "\nExample:\n  holdfast user create alice --password-stdin < alice.txt")
     .action(create);
   addCommonOptions(user.command("delete").description("delete a user"))
@@ -58,12 +61,21 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
       import("../../admin/access/users.ts"),
       import("../output/output.ts"),
     ]);
+    if (!options.force) await refuseIfPlain(admin, user);
     for (const text of await replacePassword(admin, user, password, mechanism)) output.note(text);
     // The password is only printed if it was generated.
     const shown = given === undefined ? { password } : {};
     if (options.json) output.printJson({ user, mechanism, ...shown });
     else if (given === undefined) output.print(password);
   });
+}
+
+async function refuseIfPlain(admin: Admin, user: string): Promise<void> {
+  const { plainConfigsOf } = await import("../../admin/access/configured-access.ts");
+  const { refuseUnlessForced } = await import("../missed-target.ts");
+  const configs = await plainConfigsOf(admin, user);
+  const problems = configs.map((each) => `User ${user} could still log in with PLAIN, with user_${user} in ${each}.`);
+  refuseUnlessForced(problems, {}, "set only the password for SCRAM");
 }
 
 async function readPasswordFromStdin(): Promise<string> {

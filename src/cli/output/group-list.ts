@@ -5,7 +5,7 @@ import { fetchNextUnread, timeBehind } from "../../admin/groups/next-unread.ts";
 import { MAX_GROUPS_PER_ROUND } from "../../console/lag-rounds.ts";
 import { liveFirst } from "../../console/sort.ts";
 import { behindText } from "../../console/why-lag.ts";
-import { ExitCode } from "../../runtime/failure.ts";
+import { noteUnfinished } from "../missed-target.ts";
 import { note, print, printJson, table } from "./output.ts";
 
 /** Number of groups without members whose next records are read. Each costs a fetch from every leader. */
@@ -19,10 +19,7 @@ interface Lag {
 
 /** Runs `group list`. If a broker does not respond, prints the other brokers' groups and fails. */
 export async function printGroups(admin: Admin, asJson: boolean): Promise<void> {
-  const listed = await listGroups(admin, (text) => {
-    note(text);
-    process.exitCode = ExitCode.failure;
-  });
+  const listed = await listGroups(admin, noteUnfinished);
   const lags = await measureLags(admin, listed);
   const groups = listed.map((each) => ({ ...each, ...(lags.get(each.group) as Lag) }));
   if (asJson) return printJson(groups);

@@ -18,6 +18,7 @@ import { fetchReassignments } from "../../admin/topics/reassignments.ts";
 import { formatBytes } from "../../console/units.ts";
 import { nameOf } from "../../core/base/topic-partition.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { type ForceOptions, noteUnfinished, refuseUnlessForced } from "../missed-target.ts";
 import { counted, note, print, printJson, table } from "../output/output.ts";
 import type { CommonOptions } from "../with-admin.ts";
 import {
@@ -29,8 +30,7 @@ import {
   runMoves,
 } from "./run-reassignments.ts";
 
-export interface BrokerOptions extends CommonOptions, MoveOptions {
-  readonly dryRun?: boolean;
+export interface BrokerOptions extends CommonOptions, MoveOptions, ForceOptions {
   readonly cancel?: boolean;
 }
 
@@ -53,11 +53,14 @@ export async function balance(admin: Admin, options: BrokerOptions): Promise<voi
   const { json, dryRun = false, wait } = options;
   const survey = await surveyBrokers(admin);
   const moved = await planMoves(admin, survey, null);
-  for (const { id, state } of survey.brokers) {
-    if (state === "cordoned")
-      note(`Broker ${id} is cordoned and left out; \`holdfast broker drain ${id} --cancel\` brings it back.`);
-    else if (state !== "running") note(`Broker ${id} does not respond and is left out.`);
-  }
+  for (const { id } of survey.brokers.filter(({ state }) => state === "cordoned"))
+    note(`Broker ${id} is cordoned and left out; \`holdfast broker drain ${id} --cancel\` brings it back.`);
+  const silent = survey.brokers.filter(({ state }) => state !== "cordoned" && state !== "running");
+  refuseUnlessForced(
+    silent.map(({ id }) => `Broker ${id} does not respond, and gets no replicas.`),
+    options,
+    "balance the others",
+  );
   await carryOut(admin, survey, moved, options);
   if (json) printJson({ dryRun, moved });
   else if (moved.length === 0) print("Nothing to move: the brokers are balanced.");
@@ -102,7 +105,8 @@ export async function cancelDrain(admin: Admin, { json }: BrokerOptions, id: num
   const open = await movesOff(admin, id);
   await runCancel(admin, open);
   if (state === "cordoned") await setCordoned(admin, id, false);
-  if (bytes === null) note(`Broker ${id} does not respond. If it was cordoned, repeat this command when it runs.`);
+  if (bytes === null)
+    noteUnfinished(`Broker ${id} does not respond. If it was cordoned, repeat this command when it runs.`);
   if (json) printJson({ broker: id, cancelled: open.length });
   else
     print(`Cancelled ${counted(open.length, "move")}.${bytes === null ? "" : ` Broker ${id} accepts new partitions.`}`);

@@ -5,6 +5,7 @@ import { waitForMoves } from "../../admin/reassignments/progress.ts";
 import { releaseThrottles, removeThrottles } from "../../admin/reassignments/throttles.ts";
 import { formatBytes, formatDuration } from "../../console/units.ts";
 import type { TopicPartition } from "../../core/base/topic-partition.ts";
+import { noteUnfinished } from "../missed-target.ts";
 import { note } from "../output/output.ts";
 import type { Throttle } from "./throttle-option.ts";
 
@@ -78,10 +79,10 @@ function noteSkipped(brokers: readonly number[]): void {
     );
 }
 
-/** Cancels moves, and warns if their throttle could not be removed. */
+/** Cancels moves, and fails the command if their throttle could not be removed. */
 export async function runCancel(admin: Admin, moves: readonly TopicPartition[]): Promise<void> {
   const warning = await cancelMoves(admin, moves);
-  if (warning !== null) note(warning);
+  if (warning !== null) noteUnfinished(warning);
 }
 
 export function noteRemoved(topics: readonly string[]): void {

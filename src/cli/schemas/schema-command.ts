@@ -38,7 +38,9 @@ export function define(): Command {
   subcommand("list", "list the subjects").action(list);
   subcommand("get", "print a schema").argument("<subject>", "SUBJECT[@VERSION]", subjectName).action(get);
   withFile(subcommand("register", "add a version to a subject")).action(register);
-  withFile(subcommand("check", "exit with code 1 if a schema is not compatible with a subject")).action(check);
+  withFile(subcommand("check", "exit with code 1 if a schema is not compatible with a subject"))
+    .option("--allow-new", "succeed if the subject has no versions yet")
+    .action(check);
   subcommand("compatibility", "show or set the compatibility level")
     .argument("[subject]", "name of the subject (default: the whole registry)", subjectName)
     .addOption(new Option("--set <level>", "the new level").choices(COMPATIBILITY_LEVELS))
@@ -92,13 +94,22 @@ async function register(subject: string, file: string, options: FileOptions): Pr
   for (const warning of warnings) note(`Warning: ${warning}`);
 }
 
-async function check(subject: string, file: string, options: FileOptions): Promise<void> {
+async function check(
+  subject: string,
+  file: string,
+  options: FileOptions & { readonly allowNew?: boolean },
+): Promise<void> {
   const schema = await readSchema(file, options);
   const registry = await registryOf(options);
   const { isCompatible, messages, warnings } = await registry.check(subject, schema);
+  const isNew = isCompatible && !(await registry.subjects.hasVersions(subject));
+  if (isNew && !options.allowNew)
+    throw new Failure(
+      `${subject} has no versions, so nothing was checked.`,
+      "`holdfast schema list` shows all subjects. Add --allow-new for a new one.",
+    );
   if (options.json) printJson({ subject, compatible: isCompatible, messages, warnings });
-  else if (isCompatible && !(await registry.subjects.hasVersions(subject)))
-    print(`${subject} has no versions, so any schema is compatible with it.`);
+  else if (isNew) print(`${subject} has no versions, so any schema is compatible with it.`);
   else print([`The schema is ${isCompatible ? "" : "not "}compatible with ${subject}.`, ...messages].join("\n  "));
   if (!options.json) for (const warning of warnings) note(`Warning: ${warning}`);
   if (!isCompatible) process.exitCode = ExitCode.failure;
