@@ -62,7 +62,7 @@ export class Holdfast implements AsyncDisposable {
   readonly clusterId: string;
   /** The [placement](placement.md), which decides the brokers that lead and coordinate; null if there is none. */
   readonly placement: number | null;
-  /** TLS and login settings of the user "admin", if the `secure` option is set. */
+  /** TLS and login settings of the user "admin", if the cluster is secured. */
   readonly clientSettings?: ClientSettings;
   /**
    * Problems that did not prevent the start, such as a misspelt property, and then clients that are too old and
