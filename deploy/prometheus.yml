@@ -7,3 +7,9 @@ scrape_configs:
   - job_name: holdfast
     static_configs:
       - targets: [kafka-1:9095, kafka-2:9095, kafka-3:9095]
+    # For a cluster without logins, remove the rest.
+    scheme: https
+    tls_config:
+      ca_file: holdfast-ca.pem
+    authorization:
+      credentials_file: holdfast-metrics-token

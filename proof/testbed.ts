@@ -108,7 +108,8 @@ export class Testbed {
 
   /** Starts Prometheus, if it is installed. The operator looks from the first round on. */
   watch(): void {
-    this.operator = new Operator(this, this.setup.hasPrometheus ? new Prometheus(this.cluster, HOST) : null);
+    const prometheus = this.setup.hasPrometheus ? new Prometheus(this.cluster, HOST, this.site.metricsLogin) : null;
+    this.operator = new Operator(this, prometheus);
   }
 
   async startBrokers(): Promise<void> {

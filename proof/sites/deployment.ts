@@ -12,6 +12,7 @@ import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/secur
 import { CLIENT_MECHANISM, javaSettings } from "../../src/cluster/security/cluster-security.ts";
 import type { Login } from "../clients/settings.ts";
 import type { Settings } from "../configs/node-config.ts";
+import type { MetricsLogin } from "./site.ts";
 
 export const PORTS = { client: 9092, replication: 9093, controller: 9094 } as const;
 
@@ -25,6 +26,7 @@ export class Deployment {
   /** A certificate like the nodes' own, which makes its owner a super user on the replication port. */
   readonly nodeKey: CertifiedKey = this.authority.issue("node", ["localhost"]);
   readonly application: Login = this.newLogin("application");
+  readonly metricsLogin: MetricsLogin = { authority: this.authority.certificate, token: randomUUID() };
   private readonly admin: Login = this.newLogin("admin");
   readonly adminSettings: Readonly<Record<string, string>> = javaSettings({ ...this.admin, directory: null });
   readonly asAdmin: ClientRuntime = runtimeOf(this.adminSettings);
@@ -39,7 +41,7 @@ export class Deployment {
 
   /** Stores a node's certificates. Returns the settings whose paths and addresses differ from the guide's. */
   install(plan: Pick<ClusterPlan, "directory" | "host">, { id, dataDir, httpPort }: BrokerPlan): Settings {
-    const { key, certificate } = this.authority.issue("node", [hostName(id)]);
+    const { key, certificate } = this.authority.issue("node", [hostName(id), plan.host]);
     const store = (name: string, text: string): string => {
       const path = join(plan.directory, "config", name);
       writeFileSync(path, text, { mode: 0o600 });
@@ -51,6 +53,7 @@ export class Deployment {
       "ssl.truststore.location": store("ca.pem", this.authority.certificate),
       // A broker accepts disk faults and power cuts only on a loopback address.
       "http.listeners": `${plan.host}:${httpPort}`,
+      "holdfast.metrics.token": this.metricsLogin.token,
     };
   }
 

@@ -12,6 +12,7 @@ export class LoopbackSite implements Site {
   readonly adminServers: string;
   readonly adminRuntime = undefined;
   readonly adminSettings = {};
+  readonly metricsLogin = null;
   readonly clientAccess: Site["clientAccess"];
   private readonly cluster: LocalCluster;
   private readonly proxies: readonly ClientProxy[];

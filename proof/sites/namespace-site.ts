@@ -21,6 +21,7 @@ export class NamespaceSite implements Site {
   readonly adminServers: string;
   readonly adminRuntime: ClientRuntime;
   readonly adminSettings: Site["adminSettings"];
+  readonly metricsLogin: Site["metricsLogin"];
   readonly clientAccess: Site["clientAccess"];
   readonly names = new NameServer();
   /** The nodes' machines, in the order of their ids. */
@@ -36,6 +37,7 @@ export class NamespaceSite implements Site {
     this.adminServers = nodes.map((_, index) => `${hostName(index + 1)}:${PORTS.client}`).join();
     this.adminRuntime = this.deployment.asAdmin;
     this.adminSettings = this.deployment.adminSettings;
+    this.metricsLogin = this.deployment.metricsLogin;
     this.clientAccess = { servers: this.adminServers, login: this.deployment.application };
   }
 

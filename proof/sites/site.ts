@@ -19,6 +19,11 @@ export interface Disturbance {
 /** What clients lose: the responses or all data of their open connections, or new connections too. */
 export type ClientLoss = "responses" | "connections" | "access";
 
+export interface MetricsLogin {
+  readonly authority: string;
+  readonly token: string;
+}
+
 /** Where the brokers and clients run, and the network between them. */
 export interface Site {
   /** Addresses and login of the proof's own requests, which the faults of the clients' network spare. */
@@ -27,6 +32,8 @@ export interface Site {
   /** The same login, as properties of a Java client. */
   readonly adminSettings: Readonly<Record<string, string>>;
   readonly clientAccess: Pick<ClientSettings, "servers" | "login">;
+  /** The authority's certificate and the token with which Prometheus reads the metrics; null if they are open. */
+  readonly metricsLogin: MetricsLogin | null;
   /** Returns a node's settings with the paths, addresses and security of this site. Changes nothing else. */
   adapt(broker: BrokerPlan, given: Settings): Settings;
   /** Returns a command that runs on a broker's machine, or on that of the clients. */

@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LocalCluster } from "../../src/cluster/local-cluster.ts";
 import { repositoryRoot } from "../../test/support/repository.ts";
+import type { MetricsLogin } from "../sites/site.ts";
 import type { Sighting } from "./signs.ts";
 
 const SCRAPE_SECONDS = 2;
@@ -30,11 +31,12 @@ export class Prometheus {
   /** Resolves once the server listens. */
   private readonly address: Promise<string>;
 
-  constructor({ brokers, plan, guardian }: LocalCluster, host: string) {
+  constructor({ brokers, plan, guardian }: LocalCluster, host: string, login: MetricsLogin | null) {
     this.nodes = new Map(brokers.map(({ plan }) => [`${host}:${plan.httpPort}`, plan.id]));
     const folder = join(plan.directory, "prometheus");
     const deployed = (name: string): string => readFileSync(join(repositoryRoot(), "deploy", name), "utf8");
     const config = deployed("prometheus.yml")
+      .replace(/ *# For a cluster without logins, remove the rest.*/s, (rest) => (login === null ? "" : rest))
       .replace(/(scrape_interval:) .*/, `$1 ${SCRAPE_SECONDS}s`)
       .replace(/(evaluation_interval:) .*/, `$1 ${EVALUATION_SECONDS}s`)
       .replace(/(targets:) .*/g, `$1 ${JSON.stringify([...this.nodes.keys()])}`);
@@ -44,6 +46,10 @@ export class Prometheus {
     mkdirSync(folder);
     writeFileSync(join(folder, "prometheus.yml"), config);
     writeFileSync(join(folder, "alerts.yml"), rules);
+    if (login !== null) {
+      writeFileSync(join(folder, "holdfast-ca.pem"), login.authority);
+      writeFileSync(join(folder, "holdfast-metrics-token"), login.token, { mode: 0o600 });
+    }
     const options = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", `--web.listen-address=${host}:0`];
     const { file, args, pipe } = guardian.guard("prometheus", options);
     this.child = spawn(file, args, { cwd: folder, detached: true, stdio: ["ignore", "ignore", "pipe", pipe] });

@@ -1,8 +1,7 @@
 import type { Agent } from "node:http";
 import { type ClockSample, combineSamples } from "../core/base/clock-bounds.ts";
-import { nodeHttp } from "../runtime/http/node-http.ts";
 import { monotonicNs } from "../runtime/time/real-time.ts";
-import type { Address } from "./client/broker-link.ts";
+import { clientFor, type HttpEndpoint, sendRequest } from "./http-endpoint.ts";
 
 /**
  * A reading of the clock that a broker uses to timestamp its events, compared with this process's
@@ -16,13 +15,15 @@ export interface ClockReading extends ClockSample {
 
 const ROUNDS = 8;
 const TIMEOUT_MS = 1_000;
+/** A handshake and the check of a password take time. */
+const LOGIN_TIMEOUT_MS = 5_000;
 
 /**
  * Reads a broker's `/clock` several times in sequence, because the fastest round trip gives the
  * most precise reading. Returns null if there is no valid response.
  */
-export async function probeClock(address: Address, rounds = ROUNDS): Promise<ClockReading | null> {
-  const agent = new (nodeHttp().Agent)({ keepAlive: true, maxSockets: 1 });
+export async function probeClock(address: HttpEndpoint, rounds = ROUNDS): Promise<ClockReading | null> {
+  const agent = new (clientFor(address).Agent)({ keepAlive: true, maxSockets: 1 });
   try {
     const readings: ClockReading[] = [];
     for (let round = 0; round < rounds; round++) {
@@ -39,10 +40,11 @@ export async function probeClock(address: Address, rounds = ROUNDS): Promise<Clo
   }
 }
 
-function readClockOnce({ host, port }: Address, agent: Agent): Promise<ClockReading | null> {
+function readClockOnce(endpoint: HttpEndpoint, agent: Agent): Promise<ClockReading | null> {
+  const timeout = (endpoint.tls ?? endpoint.authorization) ? LOGIN_TIMEOUT_MS : TIMEOUT_MS;
   return new Promise((resolve) => {
     const fromNs = monotonicNs();
-    const request = nodeHttp().get({ host, port, path: "/clock", agent, timeout: TIMEOUT_MS }, (response) => {
+    const request = sendRequest(endpoint, { path: "/clock", agent, timeout }, (response) => {
       const toNs = monotonicNs();
       let text = "";
       response.setEncoding("utf8");

@@ -1,9 +1,9 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { EventScope } from "../core/base/events.ts";
+import { hostPortText } from "../core/base/network-address.ts";
 import { Failure, messageOf } from "../runtime/failure.ts";
-import { nodeHttp } from "../runtime/http/node-http.ts";
 import { clearTimeout, setTimeout } from "../runtime/time/real-time.ts";
-import type { Address } from "./client/broker-link.ts";
+import { type HttpEndpoint, sendRequest } from "./http-endpoint.ts";
 
 /**
  * An event from a broker's `/events`. The other fields depend on `kind`. `tNs`, if present, is the
@@ -24,6 +24,8 @@ export interface EventSourceListener {
    */
   onConnected(broker: number, clock: string): void;
   onLost(broker: number, reason: string): void;
+  /** Called if the broker rejects the login, or TLS fails. The source tries again after a longer pause. */
+  onRejected?(failure: Failure): void;
 }
 
 export interface EventSourceOptions {
@@ -48,6 +50,12 @@ export interface EventSourceOptions {
 }
 
 const RETRY_MS = 500;
+/** Each rejected password costs the broker time, and a line of its audit log. */
+const REJECTED_RETRY_MS = 10_000;
+/** Codes of the errors that a certificate causes, or a port without TLS. */
+const TLS_ERROR = /^(ERR_SSL_|ERR_TLS_|EPROTO$|UNABLE_TO_)|CERT/;
+const LOGIN_ADVICE =
+  "Pass a user's login with --command-config. Unless the brokers run on this machine, their HTTP ports need TLS, and the file must trust their certificates.";
 
 /**
  * Reads the events of one broker from `/events` until the source is closed. After a reconnection,
@@ -55,7 +63,7 @@ const RETRY_MS = 500;
  */
 export class EventSource {
   private readonly broker: number;
-  private readonly address: Address;
+  private readonly address: HttpEndpoint;
   private readonly listener: EventSourceListener;
   private readonly options: EventSourceOptions;
   private process: number | null = null;
@@ -68,7 +76,7 @@ export class EventSource {
   private request: ClientRequest | null = null;
   private timer: ReturnType<typeof setTimeout> | null = null;
 
-  constructor(broker: number, address: Address, listener: EventSourceListener, options: EventSourceOptions = {}) {
+  constructor(broker: number, address: HttpEndpoint, listener: EventSourceListener, options: EventSourceOptions = {}) {
     this.broker = broker;
     this.address = address;
     this.listener = listener;
@@ -83,11 +91,11 @@ export class EventSource {
     if (this.lastId === "" && fromBeginning === true) this.lastId = "0";
     this.process = process;
     const headers = this.lastId === "" ? {} : { "Last-Event-ID": this.lastId };
-    const { host, port } = this.address;
-    const { get } = nodeHttp();
     const path = this.traffic === "all" ? "/events" : `/events?traffic=${this.traffic}`;
-    const request = get({ host, port, path, headers, agent: false }, (response) => this.onResponse(request, response));
-    request.on("error", (error) => this.onConnectionLost(request, messageOf(error)));
+    const request = sendRequest(this.address, { path, headers }, (response) => this.onResponse(request, response));
+    request.on("error", (error: NodeJS.ErrnoException) =>
+      this.onConnectionLost(request, messageOf(error).trim(), TLS_ERROR.test(error.code ?? "")),
+    );
     if (keepsProcessAlive === false) request.once("socket", (socket) => socket.unref());
     this.request = request;
   }
@@ -112,8 +120,9 @@ export class EventSource {
     response.on("close", () => this.onConnectionLost(request, "the connection was closed"));
     response.on("error", (error) => this.onConnectionLost(request, messageOf(error)));
     if (this.isClosed || response.statusCode !== 200) {
+      const isRejected = response.statusCode === 401 || response.statusCode === 403;
+      this.onConnectionLost(request, `the broker returned HTTP ${response.statusCode}`, isRejected);
       response.destroy();
-      this.onConnectionLost(request, `the broker returned HTTP ${response.statusCode}`);
       return;
     }
     const clock = String(response.headers["holdfast-clock"] ?? "");
@@ -153,16 +162,22 @@ export class EventSource {
     if (data !== "") this.listener.onEvent({ broker: this.broker, kind, ...(JSON.parse(data) as object) });
   }
 
-  private onConnectionLost(request: ClientRequest, reason: string): void {
+  private onConnectionLost(request: ClientRequest, reason: string, isRejected = false): void {
     if (this.isClosed || request !== this.request || this.timer !== null) return;
     if (this.isConnected) this.listener.onLost(this.broker, reason);
     this.isConnected = false;
-    const timer = setTimeout(() => {
-      this.timer = null;
-      this.open();
-    }, this.options.retryMs ?? RETRY_MS);
+    const timer = setTimeout(
+      () => {
+        this.timer = null;
+        this.open();
+      },
+      isRejected ? REJECTED_RETRY_MS : (this.options.retryMs ?? RETRY_MS),
+    );
     if (this.options.keepsProcessAlive === false) timer.unref();
     this.timer = timer;
+    if (!isRejected) return;
+    const where = hostPortText(this.address.host, this.address.port);
+    this.listener.onRejected?.(new Failure(`The events at ${where} cannot be read: ${reason}.`, LOGIN_ADVICE));
   }
 }
 

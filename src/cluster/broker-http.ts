@@ -1,4 +1,5 @@
 import type { Address } from "../admin/client/broker-link.ts";
+import { type HttpEndpoint, sendRequest } from "../admin/http-endpoint.ts";
 import { nodeHttp } from "../runtime/http/node-http.ts";
 
 /**
@@ -34,11 +35,9 @@ const TIMEOUT_MS = 2_000;
  * Returns the `Server` header of a broker's HTTP server, such as `Holdfast/0.1.0`; null if the
  * server does not respond or omits the header.
  */
-export function serverNameOf({ host, port }: Address): Promise<string | null> {
+export function serverNameOf(endpoint: HttpEndpoint): Promise<string | null> {
   return new Promise((resolve) => {
-    const path = "/healthz";
-    const { request } = nodeHttp();
-    const sent = request({ host, port, path, method: "HEAD", agent: false, timeout: TIMEOUT_MS }, (response) => {
+    const sent = sendRequest(endpoint, { path: "/healthz", method: "HEAD", timeout: TIMEOUT_MS }, (response) => {
       response.resume();
       const { server = null } = response.headers;
       resolve(Array.isArray(server) ? server.join() : server);
@@ -46,6 +45,5 @@ export function serverNameOf({ host, port }: Address): Promise<string | null> {
     sent.once("timeout", () => sent.destroy());
     sent.once("error", () => resolve(null));
     sent.once("close", () => resolve(null));
-    sent.end();
   });
 }

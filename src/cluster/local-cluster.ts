@@ -6,6 +6,7 @@ import type { ClientRuntime } from "../admin/client/client-runtime.ts";
 import type { Loss } from "../admin/reports.ts";
 import { ExitCode, Failure, ListenFailure, messageOf } from "../runtime/failure.ts";
 import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "../runtime/faults/fault-state.ts";
+import { readingToken } from "../runtime/faults/reading-token.ts";
 import type { Discarded } from "../runtime/faults/volatile-disk.ts";
 import { setTimeout, wallMs } from "../runtime/time/real-time.ts";
 import { SkippingClock } from "../runtime/time/skipping-clock.ts";
@@ -45,6 +46,7 @@ export class LocalCluster implements RunningCluster {
   /** Always null, because broker processes publish their events over HTTP. */
   readonly subscribe = null;
   runtime: ClientRuntime | undefined;
+  readonly httpToken: string;
   /** Guardian that cleans up if this process is killed. */
   readonly guardian: Guardian;
   private directories: BrokerDirectories;
@@ -73,6 +75,7 @@ export class LocalCluster implements RunningCluster {
     this.observer = observer;
     this.clock = clock;
     this.faultToken = randomBytes(24).toString("hex");
+    this.httpToken = readingToken(this.faultToken);
     this.faults = new ClusterFaults(plan.brokers, (broker, state) => this.applyFaults(broker, state));
     this.powerLosses = new PowerLosses(plan.ephemeral ? null : plan.directory, brokers);
     for (const broker of brokers) this.setInitialFaults(broker, NO_FAULTS);

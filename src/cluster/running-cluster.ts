@@ -70,6 +70,8 @@ export interface RunningCluster {
   readonly engine: Pick<Engine, "name" | "release">;
   /** Client runtime with credentials, if the brokers require authentication. */
   readonly runtime?: ClientRuntime | undefined;
+  /** Bearer token that reads everything at the brokers' HTTP ports; absent if they are not processes. */
+  readonly httpToken?: string;
   readonly brokers: readonly RunningBroker[];
   /** Network, disk and request faults. Only available if `requireFaults` does not throw. */
   readonly faults: Pick<ClusterFaults, "add" | "heal">;

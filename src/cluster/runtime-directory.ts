@@ -30,6 +30,8 @@ export interface ClusterRecord {
   readonly controlSocket: string;
   /** Path of the client properties file; absent if the cluster is not secured. */
   readonly clientProperties?: string;
+  /** Bearer token that reads the brokers' events; absent if they publish none over HTTP. */
+  readonly httpToken?: string;
   /**
    * Whether `exec` started the cluster to run a command. Other commands use such a cluster only if
    * it is selected by name.

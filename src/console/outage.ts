@@ -25,8 +25,3 @@ export function isOutage(status: Status["status"]): boolean {
     status === null || outageHeadline(status) !== null || clientAbilities(status).some(({ works }) => works === "no")
   );
 }
-
-/** Returns the topic of a partition name such as "orders-3". */
-export function topicOf(partitionName: string): string {
-  return partitionName.slice(0, partitionName.lastIndexOf("-"));
-}

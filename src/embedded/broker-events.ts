@@ -1,4 +1,5 @@
 import { EventSource, type StreamedEvent } from "../admin/event-source.ts";
+import { withLogin } from "../admin/http-endpoint.ts";
 import type { RunningCluster } from "../cluster/running-cluster.ts";
 import type { BrokerEvent } from "../core/base/events.ts";
 
@@ -18,7 +19,7 @@ export function listenToBrokers(
 }
 
 async function openEventSources(
-  { plan, brokers }: RunningCluster,
+  { plan, brokers, runtime, httpToken }: RunningCluster,
   listener: (broker: number, event: BrokerEvent) => void,
 ): Promise<() => void> {
   const sources: EventSource[] = [];
@@ -32,7 +33,7 @@ async function openEventSources(
         onConnected: () => resolve(),
         onLost: () => undefined,
       };
-      const address = { host: plan.host, port: httpPort as number };
+      const address = withLogin({ host: plan.host, port: httpPort as number }, runtime, httpToken);
       const source = new EventSource(id, address, streamListener, {
         ...SOURCE_OPTIONS,
         getProcessId: () => broker.pid,

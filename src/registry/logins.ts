@@ -18,7 +18,7 @@ import {
 import type { AuthorizedClient } from "../core/security/authorizer.ts";
 import { certificateSubject } from "../core/security/certificate-subject.ts";
 import { ANONYMOUS, type KafkaPrincipal, principalText, userPrincipal } from "../core/security/principal.ts";
-import type { BrokerScope } from "../core/server/front/scope.ts";
+import type { ServerScope } from "../core/server/front/scope.ts";
 import { ALL_RIGHTS, type Operation, type Rights } from "./api/call.ts";
 import { Code, RegistryError } from "./errors.ts";
 import { Mutex } from "./scheduling.ts";
@@ -44,10 +44,17 @@ export interface Credentials {
   readonly certificate: Uint8Array | undefined;
 }
 
-/** Identifies the registry's clients by the users and certificates of one of the broker's listeners. */
+export interface Identity extends AuthorizedClient {
+  /** Returns false once the client's password has been replaced or deleted, or its token has expired. */
+  isCurrent(): boolean;
+}
+
+/** Identifies HTTP clients by the users and certificates of one of the node's listeners. */
 export class Logins {
-  private readonly scope: BrokerScope;
+  private readonly scope: ServerScope;
   private readonly listener: ListenerConfig;
+  /** Name of the service in the audit log. */
+  private readonly name: string;
   private readonly plainUsers: ReadonlyMap<string, string>;
   private readonly scram: readonly ScramMechanism[];
   /** Validator of bearer tokens; null if the listener does not offer OAUTHBEARER. */
@@ -58,11 +65,12 @@ export class Logins {
   /** Derivations take turns, because they share their threads with the broker's disks. */
   private readonly deriving = new Mutex();
 
-  constructor(scope: BrokerScope, listener: ListenerConfig) {
+  constructor(scope: ServerScope, listener: ListenerConfig, name = AUDITED_API.name) {
     const enabled = listenerMechanisms(scope.config, listener.name);
     const plain = enabled.find(({ mechanism }) => mechanism.passwordStore === "jaas");
     this.scope = scope;
     this.listener = listener;
+    this.name = name;
     this.plainUsers = plain === undefined ? new Map() : plainUsers(plain);
     this.scram = enabled.flatMap(({ mechanism }) => findScramMechanism(mechanism.name) ?? []);
     const oauth =
@@ -74,12 +82,12 @@ export class Logins {
   }
 
   /** Returns the client's identity. Throws a `RegistryError` if its credentials are wrong. */
-  *identify(credentials: Credentials): Task<AuthorizedClient> {
+  *identify(credentials: Credentials): Task<Identity> {
     const { host, authorization = "" } = credentials;
-    if (!usesSasl(this.listener.securityProtocol)) return { host, principal: this.ownerOf(credentials) };
+    if (!usesSasl(this.listener.securityProtocol))
+      return { host, principal: this.ownerOf(credentials), isCurrent: () => true };
     const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
-    if (token !== undefined && this.tokens !== null)
-      return { host, principal: yield* this.ownerOfToken(token, credentials) };
+    if (token !== undefined && this.tokens !== null) return yield* this.ownerOfToken(token, credentials);
     const login = Buffer.from(/^Basic (.*)/i.exec(authorization)?.[1] ?? "", "base64").toString();
     const [, user, password] = /^([^:]+):(.+)$/s.exec(login) ?? [];
     if (user === undefined) {
@@ -90,13 +98,14 @@ export class Logins {
       );
     }
     const principal = userPrincipal(user);
-    if (yield* this.verify(user, password)) return { host, principal };
+    const isCurrent = yield* this.verify(user, password);
+    if (isCurrent !== null) return { host, principal, isCurrent };
     const failure = "The user name or password is wrong.";
     this.countRefusal(credentials, "login-failed", failure, principalText(principal));
     this.scope.services.audit?.login({
       principal,
       address: host,
-      listener: AUDITED_API.name,
+      listener: this.name,
       mechanism: "Basic",
       failure,
     });
@@ -111,7 +120,7 @@ export class Logins {
     user = "",
   ): void {
     if (isApplication)
-      this.scope.services.clientFailures.onLoginFailed(cause, { user, host, clientId: "" }, AUDITED_API.name, reason);
+      this.scope.services.clientFailures.onLoginFailed(cause, { user, host, clientId: "" }, this.name, reason);
   }
 
   rightsOf(caller: AuthorizedClient): Rights {
@@ -138,15 +147,20 @@ export class Logins {
     };
   }
 
-  private *ownerOfToken(token: string, credentials: Credentials): Task<KafkaPrincipal> {
+  private *ownerOfToken(token: string, credentials: Credentials): Task<Identity> {
     const verdict = yield* wait<TokenVerdict>((resume) => this.tokens?.validate(token, resume));
-    if ("user" in verdict) return userPrincipal(verdict.user, verdict.groups);
+    if ("user" in verdict) {
+      const { clock } = this.scope.ports;
+      const endMs = clock.monotonicMs() + verdict.expiresInMs;
+      const principal = userPrincipal(verdict.user, verdict.groups);
+      return { host: credentials.host, principal, isCurrent: () => clock.monotonicMs() < endMs };
+    }
     const failure = `the token is rejected, because ${verdict.problem}`;
     this.countRefusal(credentials, "login-failed", failure);
     this.scope.services.audit?.login({
       principal: null,
       address: credentials.host,
-      listener: AUDITED_API.name,
+      listener: this.name,
       mechanism: "Bearer",
       failure,
     });
@@ -163,22 +177,28 @@ export class Logins {
     throw new RegistryError(Code.unauthenticated, failure);
   }
 
-  private *verify(user: string, password: string): Task<boolean> {
+  /** Returns the login's `isCurrent`; null if the password is wrong. */
+  private *verify(user: string, password: string): Task<(() => boolean) | null> {
     const { secrets } = this.scope.ports;
     const digestOf = (text: string): Uint8Array => secrets.hash("sha256", Buffer.from(text));
     const digest = digestOf(password);
+    const matches = (known: Uint8Array | undefined): boolean =>
+      known !== undefined && constantTimeEquals(known, digest);
+    if (matches(digestOf(this.plainUsers.get(user) ?? ""))) return () => true;
+    const stored = (at: number) => this.scope.image.scram.get(`${this.scram[at].id}:${user}`);
     // An unknown user takes as long as a known one.
-    const credentials = this.scram.map(({ id }) => this.scope.image.scram.get(`${id}:${user}`) ?? UNKNOWN_USER);
-    const known = [digestOf(this.plainUsers.get(user) ?? ""), ...credentials.map((each) => this.verified.get(each))];
-    if (known.some((each) => each !== undefined && constantTimeEquals(each, digest))) return true;
+    const credentials = this.scram.map((_, at) => stored(at) ?? UNKNOWN_USER);
+    const remains = (at: number) => (): boolean => stored(at) === credentials[at];
+    const verifiedAt = credentials.findIndex((each) => matches(this.verified.get(each)));
+    if (verifiedAt >= 0) return remains(verifiedAt);
     for (const [at, { hash }] of this.scram.entries()) {
       const { salt, iterations, storedKey } = credentials[at];
       const derive = wait<Uint8Array>((resume) => secrets.derive({ hash, password, salt, iterations }, resume));
       if (!constantTimeEquals(deriveScramKeys(secrets, hash, yield* this.deriving.run(derive)).storedKey, storedKey))
         continue;
       this.verified.set(credentials[at], digest);
-      return true;
+      return remains(at);
     }
-    return false;
+    return null;
   }
 }

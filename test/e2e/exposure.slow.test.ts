@@ -169,21 +169,11 @@ test("brokers and controllers refuse clients without the login, and the error na
   });
 });
 
-test("the HTTP port shows no records, and injects no faults", { skip }, async () => {
+test("the HTTP port shows no metrics or events, and injects no faults", { skip }, async () => {
   const url = `http://127.0.0.1:${ready.brokers[0].httpPort}`;
   for (const route of ["/faults", "/faults/power-loss"])
     assert.ok([401, 403].includes((await fetch(url + route, { method: "PUT", body: "{}" })).status), route);
-  let text = await (await fetch(`${url}/metrics`)).text();
-  // Node cancels a body that has no reader when its response is garbage-collected.
-  const chunks = (await fetch(`${url}/events`)).body?.values() ?? [];
-  await shell.out("produce", "payroll", SECRET_RECORD);
-  await shell.out("topic", "create", "the-last-event");
-  for await (const chunk of chunks) {
-    text += Buffer.from(chunk).toString();
-    if (text.includes("the-last-event")) break;
-  }
-  assert.match(text, /"topic":"payroll"/);
-  assert.ok(!text.includes(SECRET_RECORD));
+  for (const route of ["/metrics", "/events"]) assert.equal((await fetch(url + route)).status, 401, route);
 });
 
 test("the consoles lend their login only to callers with the token", { skip }, async () => {

@@ -37,12 +37,18 @@ test("the error for a wrong password names the user", { skip }, async () => {
   await assert.rejects(connectWith(CANARY), /the login of admin with SCRAM-SHA-512 failed: Authentication failed/);
 });
 
+function loginFor(url: string): Record<string, string> {
+  return /^\/(events|metrics)$/.test(new URL(url).pathname)
+    ? { Authorization: `Basic ${btoa(`admin:${security.password}`)}` }
+    : login;
+}
+
 /**
  * Starts reading a stream of events. Returns a function that resolves with the stream's text once
  * the text contains `LAST_TOPIC`.
  */
 async function watch(url: string): Promise<() => Promise<string>> {
-  const { status, body } = await fetch(url, { headers: { ...login, "Last-Event-ID": "0" } });
+  const { status, body } = await fetch(url, { headers: { ...loginFor(url), "Last-Event-ID": "0" } });
   assert.equal(status, 200, url);
   // Node cancels a body that has no reader when its response is garbage-collected.
   const chunks = body?.values() ?? [];
@@ -60,7 +66,7 @@ test("passwords and keys do not appear in any log, response, metric, event or pa
   await makeTopic(cluster, "orders:3:3");
   const texts: [string, string][] = [];
   const scan = async (url: string, body?: object): Promise<void> => {
-    const headers = { ...login, "Content-Type": "application/json" };
+    const headers = { ...loginFor(url), "Content-Type": "application/json" };
     const response = await fetch(
       url,
       body === undefined ? { headers } : { method: "POST", headers, body: JSON.stringify(body) },

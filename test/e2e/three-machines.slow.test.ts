@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -34,7 +34,9 @@ function outputOf(program: string, ...args: string[]): string {
 }
 
 test("Prometheus accepts the alerts and the dashboard's queries", { skip: unlessInstalled("promtool") }, () => {
-  assert.match(outputOf("promtool", "check", "config", join(root, "deploy", "prometheus.yml")), /\d+ rules found/);
+  for (const name of ["prometheus.yml", "alerts.yml"]) cpSync(join(root, "deploy", name), join(scratch, name));
+  for (const name of ["holdfast-ca.pem", "holdfast-metrics-token"]) writeFileSync(join(scratch, name), "");
+  assert.match(outputOf("promtool", "check", "config", join(scratch, "prometheus.yml")), /\d+ rules found/);
   const rules = queries.map((expr, i) => ({ record: `panel${i}`, expr: expr.replaceAll("$__rate_interval", "1m") }));
   const path = join(scratch, "dashboard.yml");
   writeFileSync(path, JSON.stringify({ groups: [{ name: "dashboard", rules }] }));
@@ -124,12 +126,15 @@ test("the guide works on three machines", { skip }, async (context) => {
   const run = (commands: string): Promise<string> => workstation.run(commands);
   const sections = guide.split(/^## /m).filter((section) => section.includes("```sh"));
   const follow = (title: string): Promise<string> => {
-    const section = sections.shift() ?? "";
-    assert.equal(section.split("\n")[0], title);
+    const at = sections.findIndex((section) => section.startsWith(`${title}\n`));
+    assert.ok(at >= 0, title);
+    const [section] = sections.splice(at, 1);
     return run(captures(section, /^```sh\n([\s\S]*?)^```$/gm).join(""));
   };
-  const get = (id: number, path: string): Promise<string> =>
-    run(`curl -sS -w '%{http_code}' http://kafka-${id}:9095${path}`);
+  const get = (id: number, path: string, login = '--oauth2-bearer "$(cat metrics-token)"'): Promise<string> =>
+    run(`curl -sS -w '%{http_code}' --cacert ca.pem ${login} https://kafka-${id}:9095${path}`);
+  const getPlain = (path: string, login = ""): Promise<string> =>
+    run(`curl -sS -w '%{http_code}' ${login} http://kafka-1:9095${path}`);
 
   await context.test("the new cluster is durable, and serves a client over TLS", async () => {
     for (const title of ["Install", "Create the certificates", "Configure and start"]) await follow(title);
@@ -137,26 +142,65 @@ test("the guide works on three machines", { skip }, async (context) => {
     assert.match(await get(1, "/metrics"), /^holdfast_ack_after_fsync 1$/m);
   });
 
-  await context.test("the nodes export every metric of the alerts and the dashboard", async () => {
-    const targets = captures(read("deploy/prometheus.yml"), /(kafka-\d:\d+)/g);
-    const scraped = await run(targets.map((target) => `curl -fsS http://${target}/metrics`).join("\n"));
-    const exported = new Set(captures(scraped, /^(\w+)[ {]/gm));
-    // This cluster has no tiered storage or standby, and node_id is a label.
-    const used = captures(
-      [alerts, ...queries].join("\n"),
-      /\b(?!holdfast_remote_|holdfast_standby_|node_id)([a-z]+_\w+)/g,
-    );
-    assert.ok(used.length > queries.length);
-    assert.deepEqual(
-      used.filter((name) => !exported.has(name)),
-      [],
-    );
+  await context.test("metrics and events need TLS and a login, which the commands and the console have", async () => {
+    const admin = '--user "admin:$(cat admin-password)"';
+    assert.match(await get(1, "/metrics", admin), /topic="orders".*200$/s);
+    for (const path of ["/metrics", "/events", "/clock"]) {
+      assert.match(await get(1, path, ""), /^Log in .*\n401$/);
+      assert.match(await getPlain(path, admin), /^This needs a login over TLS.*\n403$/);
+    }
+    assert.match(await get(1, "/events"), /401$/);
+    const traced = await run(`holdfast topic create traced
+      holdfast trace traced --send x --json --http kafka-1:9095,kafka-2:9095,kafka-3:9095`);
+    assert.match(traced, /"key":"acknowledged".*"unreachableBrokers":\[\]/);
+    await run("holdfast console --port 9081 > console.log 2>&1 & console=$!");
+    await until("the console has the brokers' events", 60_000, async () => {
+      const token = /token=(\S+)/.exec(await run("cat console.log"))?.[1];
+      const events = `curl -s --max-time 1 --oauth2-bearer ${token} 'http://127.0.0.1:9081/api/events?since=0' || true`;
+      return token !== undefined && /"kind":"user"|"kind":"group"/.test(await run(events));
+    });
+    await run("kill $console; wait $console || true");
   });
+
+  await context.test(
+    "Prometheus gets every metric of the alerts and the dashboard",
+    {
+      skip: unlessInstalled("prometheus"),
+    },
+    async () => {
+      await follow("Monitor and back up");
+      const program = outputOf("sh", "-c", "command -v prometheus").trim();
+      const options = "--config.file=prometheus.yml --storage.tsdb.path=data --web.listen-address=127.0.0.1:9090";
+      await run(`sed -i s/15s/2s/ prometheus/prometheus.yml
+      (cd prometheus && exec ${program} ${options} > log 2>&1) & prometheus=$!`);
+      const ask = (path: string): Promise<string> => run(`curl -s 'http://127.0.0.1:9090/api/v1/${path}' || true`);
+      await until(
+        "all nodes are scraped",
+        60_000,
+        async () =>
+          (await ask("query?query=sum(up)")).includes('"3"') ||
+          assert.fail((await ask("targets")) + (await run("cat prometheus/log"))),
+      );
+      const exported = new Set(JSON.parse(await ask("label/__name__/values")).data);
+      await run("kill $prometheus; wait $prometheus");
+      // This cluster has no tiered storage or standby, and node_id is a label.
+      const used = captures(
+        [alerts, ...queries].join("\n"),
+        /\b(?!holdfast_remote_|holdfast_standby_|node_id)([a-z]+_\w+)/g,
+      );
+      assert.ok(used.length > queries.length);
+      assert.deepEqual(
+        used.filter((name) => !exported.has(name)),
+        [],
+      );
+    },
+  );
 
   await context.test("while a machine is cut off, the others are ready but not safe to stop", async () => {
     await run("ip link set cable3 down");
-    assert.match(await get(1, "/safe-to-stop"), /^not safe to stop\n.+503$/s);
-    assert.equal(await get(1, "/readyz"), "ready\n200");
+    assert.match(await get(1, "/safe-to-stop"), /^not safe to stop\n.+\n503$/s);
+    assert.equal(await getPlain("/safe-to-stop"), "not safe to stop\n503");
+    assert.equal(await getPlain("/readyz"), "ready\n200");
     assert.match(await run("holdfast status --wait --wait-timeout 0 || echo $?"), /not safe to stop a node.*\n3\n$/s);
     await run("ip link set cable3 up");
   });
@@ -193,5 +237,5 @@ test("the guide works on three machines", { skip }, async (context) => {
       assert.deepEqual(captures(stored, /(hello|again)/g).sort(), ["again", "hello"]);
     },
   );
-  assert.deepEqual(sections, [], "every section with commands was followed");
+  if (!unlessInstalled("prometheus")) assert.deepEqual(sections, [], "every section with commands was followed");
 });

@@ -1,3 +1,4 @@
+import { isLoopback } from "../../core/base/network-address.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import type { ClientRuntime } from "../client/client-runtime.ts";
 import { basicAuthorization } from "../client/service-address.ts";
@@ -25,8 +26,11 @@ export function ownRegistry(
   });
   if (urls.length === 0) return undefined;
   const { userInfo, tls } = runtime?.httpLogin ?? {};
-  // A password that the brokers get through TLS is not sent without it.
-  const isSafe = tls === undefined || urls.every(({ protocol }) => protocol === "https:");
+  // A password is not sent without TLS if it would leave this machine, or if the brokers get it through TLS.
+  const isSafe = urls.every(
+    ({ protocol, hostname }) =>
+      protocol === "https:" || (tls === undefined && isLoopback(hostname.replace(/^\[|]$/g, ""))),
+  );
   const logsIn = userInfo !== undefined && isSafe;
   return {
     urls,

@@ -45,11 +45,12 @@ export async function follow(place: string, options: FollowOptions): Promise<voi
   let reachedMs = 0;
   const state: StandbyState = { age: new MomentAge(THIS_PROCESS), cluster: null };
   let isFirst = true;
-  const site = await siteOf(place, nodeOf(options), options, {
+  const node = nodeOf(options);
+  const site = await siteOf(place, node, options, {
     onProgress: progress("Copied", () => isFirst),
     onCluster: (cluster) => void (state.cluster = cluster),
   });
-  const server = options.http === undefined ? null : await serveMetrics(options.http, state);
+  const server = options.http === undefined ? null : await serveMetrics(options.http, node, state);
   const ending = await withEmptyDirectories(directoriesOf(site.layout), () =>
     followBackup(site, untilSignal(), (round) => {
       if (options.json) printJson({ ...roundSummary(round), ...clusterSummary(state.cluster) });

@@ -70,25 +70,26 @@ async function run(options: EventsOptions): Promise<void> {
   ]);
   const printer = new Printer(options);
   const sources = (await brokerListeners(options)).map(
-    ({ broker, host, port }) =>
-      new EventSource(
-        broker,
-        { host, port },
-        {
-          onEvent: (event) => printer.add(event),
-          onConnected: (id, clock) => printer.onConnected(id, clock),
-          onLost: (id, reason) => note(`Lost the connection to broker ${id}: ${reason}. Reconnecting.`),
-        },
-      ),
+    (endpoint) =>
+      new EventSource(endpoint.broker, endpoint, {
+        onEvent: (event) => printer.add(event),
+        onConnected: (id, clock) => printer.onConnected(id, clock),
+        onLost: (id, reason) => note(`Lost the connection to broker ${id}: ${reason}. Reconnecting.`),
+        onRejected: printer.fail,
+      }),
   );
   for (const source of sources) source.open();
-  await printer.finished;
-  for (const source of sources) source.close();
+  try {
+    await printer.finished;
+  } finally {
+    for (const source of sources) source.close();
+  }
 }
 
 /** Filters events and prints them, ordered by time if all brokers use the same clock. */
 class Printer {
   readonly finished: Promise<void>;
+  fail: (failure: Failure) => void = () => undefined;
   private readonly options: EventsOptions;
   private readonly clocks = new Map<number, string>();
   private waiting: StreamedEvent[] = [];
@@ -99,8 +100,9 @@ class Printer {
   constructor(options: EventsOptions) {
     this.options = options;
     this.remaining = options.maxEvents ?? Number.POSITIVE_INFINITY;
-    this.finished = new Promise((resolve) => {
+    this.finished = new Promise((resolve, reject) => {
       this.finish = resolve;
+      this.fail = reject;
     });
   }
 

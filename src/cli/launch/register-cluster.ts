@@ -45,6 +45,7 @@ export async function registerCluster(
     ...(plan.security ? { clientProperties: clientPropertiesPath(plan.security) } : {}),
     ...(plan.ownLogin ? { clientProperties: await loginFile(plan.ownLogin) } : {}),
     ...(clientListeners.length > 0 ? { clientListeners } : {}),
+    ...("httpToken" in cluster ? { httpToken: cluster.httpToken } : {}),
     controlSocket: await controlSocketPath(name),
     ...details,
   };

@@ -102,8 +102,8 @@ export async function sendAndWatch(
 async function readClocks(brokers: readonly HttpAddress[], journey: Journey): Promise<void> {
   const { probeClock } = await import("../../admin/clock-probe.ts");
   await Promise.all(
-    brokers.map(async ({ broker, host, port }) => {
-      const reading = await probeClock({ host, port });
+    brokers.map(async ({ broker, ...endpoint }) => {
+      const reading = await probeClock(endpoint);
       if (reading === null) return;
       const { clock, tNs, fromNs, toNs } = reading;
       journey.clocks.add({ broker, kind: "clock", seq: 0, tNs, detail: { clock, tNs, fromNs, toNs } });
@@ -126,7 +126,8 @@ class EventCollector {
   static async open(brokers: readonly HttpAddress[], place: TargetPartition): Promise<EventCollector> {
     const { EventSource } = await import("../../admin/event-source.ts");
     const collector = new EventCollector(brokers);
-    for (const { broker, host, port } of brokers) {
+    const rejections = new Map<number, Failure>();
+    for (const { broker, ...endpoint } of brokers) {
       const listener = {
         onEvent: (event: StreamedEvent) => collector.onEvent(event, place),
         onConnected: (id: number) => {
@@ -134,17 +135,24 @@ class EventCollector {
           collector.wake();
         },
         onLost: () => undefined,
+        onRejected: (failure: Failure) => {
+          rejections.set(broker, failure);
+          collector.wake();
+        },
       };
-      const source = new EventSource(broker, { host, port }, listener);
+      const source = new EventSource(broker, endpoint, listener);
       collector.sources.push(source);
       source.open();
     }
-    await collector.waitUntil(CONNECT_TIMEOUT_MS, () => collector.unconnected.size === 0);
+    await collector.waitUntil(CONNECT_TIMEOUT_MS, () => collector.unconnected.size <= rejections.size);
     if (collector.unconnected.size < brokers.length) return collector;
     collector.close();
-    throw new Failure(
-      "No broker is reporting events.",
-      "Are their `http.listeners` reachable? Use --http for other addresses.",
+    throw (
+      rejections.values().next().value ??
+      new Failure(
+        "No broker is reporting events.",
+        "Are their `http.listeners` reachable? Use --http for other addresses.",
+      )
     );
   }
 

@@ -11,10 +11,7 @@ import type { Target } from "./target.ts";
  * Returns all brokers in the metadata, each with its leaders, replicas, software and log
  * directories.
  */
-export async function fetchBrokerReports(
-  admin: Admin,
-  target: Pick<Target, "local" | "http">,
-): Promise<BrokerReport[]> {
+export async function fetchBrokerReports(admin: Admin, target: Target): Promise<BrokerReport[]> {
   const metadata = await admin.metadata(null);
   return Promise.all(
     metadata.brokers
@@ -42,7 +39,7 @@ export async function fetchBrokerReports(
 async function describeBroker(
   admin: Admin,
   id: number,
-  target: Pick<Target, "local" | "http">,
+  target: Target,
 ): Promise<Pick<BrokerReport, "dirs" | "problem" | "software" | "features">> {
   let known: Pick<BrokerReport, "software" | "features"> = { software: null, features: null };
   try {

@@ -15,11 +15,8 @@ const OWN_NAME = "Holdfast";
  * reports its release over HTTP, which requires knowing the broker's HTTP port. The release of
  * Apache Kafka is known only if this program started the broker.
  */
-export async function detectSoftware(
-  admin: Admin,
-  id: number,
-  { local, http }: Pick<Target, "local" | "http">,
-): Promise<Software> {
+export async function detectSoftware(admin: Admin, id: number, target: Target): Promise<Software> {
+  const { local, http } = target;
   const broker = local?.brokers.find(({ plan }) => plan.id === id);
   if (local !== null && broker !== undefined) {
     if (local.engine.name === "kafka") {
@@ -34,7 +31,7 @@ export async function detectSoftware(
       ? http.find((each) => each.broker === id)
       : { host: local.plan.host, port: broker?.plan.httpPort ?? null };
   if (address !== undefined && address.port !== null) {
-    const serverName = await serverNameOf({ host: address.host, port: address.port });
+    const serverName = await serverNameOf(target.endpointAt({ host: address.host, port: address.port }));
     const match = /^Holdfast\/(\S+)$/.exec(serverName ?? "");
     if (match !== null) return { name: OWN_NAME, release: match[1], from: "the broker itself, over HTTP" };
   }

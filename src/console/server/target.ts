@@ -2,6 +2,7 @@ import { Admin } from "../../admin/admin.ts";
 import type { Address, HttpAddress } from "../../admin/client/broker-link.ts";
 import type { ClientRuntime, RecordPorts } from "../../admin/client/client-runtime.ts";
 import { THIS_PROCESS } from "../../admin/client/this-process.ts";
+import { type HttpEndpoint, withLogin } from "../../admin/http-endpoint.ts";
 import type { RunningCluster } from "../../cluster/running-cluster.ts";
 import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
 
@@ -73,6 +74,11 @@ export class Target {
   get knownBrokers(): ReadonlyMap<number, Address> {
     if (this.local !== null) return new Map();
     return new Map([...(this.latest?.knownBrokers ?? []), ...(this.guide?.knownBrokers ?? [])]);
+  }
+
+  /** Adds this target's login to the address of a broker's HTTP port. */
+  endpointAt(address: Address): HttpEndpoint {
+    return withLogin(address, this.runtime, this.local?.httpToken);
   }
 
   recordPorts(): Promise<RecordPorts> {

@@ -2,6 +2,7 @@ import { type BrokerNames, brokerDefinitions } from "./catalogue.ts";
 import { ListenerValues } from "./listener-values.ts";
 import type { NodeConfig } from "./node-config.ts";
 import type { Problems, SettingProblem } from "./problems.ts";
+import { checkMetricsTokens } from "./security/http-security.ts";
 import { listenerMechanisms, peerLogin, usesSasl, usesTls } from "./security/login-settings.ts";
 import { findMechanism, MECHANISM_NAMES } from "./security/mechanisms/registry.ts";
 import { PrincipalMapping } from "./security/principal-mapping.ts";
@@ -18,6 +19,7 @@ const OVERRIDE = /^listener\.name\.([^.]*)\./;
  */
 export function checkListenerSettings(config: NodeConfig, problems: Problems): void {
   checkOverrides(config, problems);
+  checkMetricsTokens(config, problems);
   if (config.isBroker && config.optionalText(REGISTRY_PROTOCOL) !== null && registryListener(config) === undefined)
     problems.error(REGISTRY_PROTOCOL, "no listener for clients has the certificate or the users that it needs");
   const reported = new Set<string>();

@@ -256,8 +256,9 @@ function parseHttpListener(
 ): HostPort | null {
   const text = values.optionalText(name) ?? "";
   if (text === "") return null;
-  const parsed = text.startsWith("https:") ? null : parseHostPort(text);
-  if (parsed === null) problems.error(name, "it must be HOST:PORT or http://HOST:PORT");
+  const schemes = name === REGISTRY_LISTENER ? "http://" : "http:// or https://";
+  const parsed = name === REGISTRY_LISTENER && text.startsWith("https:") ? null : parseHostPort(text);
+  if (parsed === null) problems.error(name, `it must be HOST:PORT, which may follow ${schemes}`);
   return parsed;
 }
 

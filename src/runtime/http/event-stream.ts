@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { type BrokerEvent, type EventFeed, type EventSubscriber, isTraffic } from "../../core/base/events.ts";
 import type { Timer, Timers } from "../../core/ports/index.ts";
 import type { EventClock } from "./event-clock.ts";
+import { UNRESTRICTED, type Viewer } from "./viewer.ts";
 
 const CLOCK_HEADER = "Holdfast-Clock";
 
@@ -30,6 +31,11 @@ const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 export const TRAFFIC_CHOICES = ["all", "new", "none"] as const;
 export type TrafficChoice = (typeof TRAFFIC_CHOICES)[number];
 
+interface Watcher {
+  readonly viewer: Viewer;
+  readonly wantsTraffic: boolean;
+}
+
 interface KeptEvent {
   readonly id: number;
   readonly tNs: number;
@@ -46,8 +52,7 @@ export class EventStream implements EventSubscriber {
   private readonly timers: Timers;
   private readonly clock: EventClock;
   private readonly capacity: number;
-  /** Whether each watcher receives traffic. */
-  private readonly watchers = new Map<ServerResponse, boolean>();
+  private readonly watchers = new Map<ServerResponse, Watcher>();
   /** The latest changes, oldest first. They are always recorded. */
   private changes: KeptEvent[] = [];
   /** Sequence number of the newest change that is no longer kept. */
@@ -74,8 +79,14 @@ export class EventStream implements EventSubscriber {
     this.idleTimer = timers.schedule(KEEP_AFTER_START_MS, { onTimer: () => this.stopRecording() });
   }
 
-  /** Streams events in response to `request`. `clockId` is the id of `clock` in this cluster. */
-  serve(request: IncomingMessage, response: ServerResponse, clockId: string, traffic: TrafficChoice = "all"): void {
+  /** Streams the events that `viewer` may see in response to `request`. `clockId` is the id of `clock` in this cluster. */
+  serve(
+    request: IncomingMessage,
+    response: ServerResponse,
+    clockId: string,
+    traffic: TrafficChoice = "all",
+    viewer = UNRESTRICTED,
+  ): void {
     response.writeHead(200, {
       "Content-Type": "text/event-stream",
       "Cache-Control": "no-store",
@@ -85,8 +96,8 @@ export class EventStream implements EventSubscriber {
     if (traffic !== "none") this.startRecording();
     const last = Number(request.headers["last-event-id"] ?? Number.NaN);
     response.write(": events of one broker\n\n");
-    if (Number.isSafeInteger(last)) this.replay(response, last, traffic === "all");
-    this.watchers.set(response, traffic !== "none");
+    if (Number.isSafeInteger(last)) this.replay(response, last, traffic === "all", viewer);
+    this.watchers.set(response, { viewer, wantsTraffic: traffic !== "none" });
     response.once("close", () => this.onWatcherLeft(response));
   }
 
@@ -99,10 +110,11 @@ export class EventStream implements EventSubscriber {
     // CPU cost of small records.
     if (this.watchers.size === 0) return;
     let text: string | undefined;
-    for (const [watcher, wantsTraffic] of this.watchers) {
-      if (!isChange && !wantsTraffic) continue;
-      text ??= formatEvent(kept);
-      watcher.write(text);
+    for (const [watcher, { viewer, wantsTraffic }] of this.watchers) {
+      if (!viewer.isCurrent()) watcher.destroy();
+      const visible = !watcher.destroyed && (isChange || wantsTraffic) ? viewer.filter(event) : null;
+      if (visible === null) continue;
+      watcher.write(visible === event ? (text ??= formatEvent(kept)) : formatEvent({ ...kept, event: visible }));
       if (watcher.writableLength > MAX_WAITING_BYTES) watcher.destroy();
     }
   }
@@ -121,7 +133,7 @@ export class EventStream implements EventSubscriber {
   }
 
   /** Sends the kept events that follow `last`, preceded by a `gap` event if some are missing. */
-  private replay(response: ServerResponse, last: number, withTraffic: boolean): void {
+  private replay(response: ServerResponse, last: number, withTraffic: boolean, viewer: Viewer): void {
     const oldest = Math.max(this.firstRecorded, this.sequence - this.capacity + 1);
     const completeFrom = withTraffic ? oldest : this.lastDroppedChange + 1;
     // An id above the current sequence number predates a restart, so replay all kept events.
@@ -134,14 +146,18 @@ export class EventStream implements EventSubscriber {
     const trafficFrom = withTraffic ? Math.max(from, oldest) : this.sequence + 1;
     const events = this.changes.filter(({ id }) => id >= from && id < trafficFrom);
     for (let at = trafficFrom; at <= this.sequence; at++) events.push(this.kept[at % this.capacity]);
+    const texts = events.map((kept) => {
+      const event = viewer.filter(kept.event);
+      return event === null ? "" : formatEvent({ ...kept, event });
+    });
     // A write costs more than formatting an event, and there may be thousands.
-    response.write(events.map(formatEvent).join(""));
+    response.write(texts.join(""));
   }
 
   private onWatcherLeft(response: ServerResponse): void {
-    const hadTraffic = this.watchers.get(response);
+    const hadTraffic = this.watchers.get(response)?.wantsTraffic;
     this.watchers.delete(response);
-    if (!hadTraffic || !this.recordsTraffic || [...this.watchers.values()].includes(true)) return;
+    if (!hadTraffic || !this.recordsTraffic || this.watchers.values().some(({ wantsTraffic }) => wantsTraffic)) return;
     this.idleTimer?.cancel();
     this.idleTimer = this.timers.schedule(KEEP_EVENTS_MS, { onTimer: () => this.stopRecording() });
   }

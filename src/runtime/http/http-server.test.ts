@@ -8,18 +8,21 @@ import type { HoldfastNode } from "../../core/server/node.ts";
 import { createNodePorts } from "../process/ports.ts";
 import { bootId } from "../time/boot-id.ts";
 import { machineClock } from "./event-clock.ts";
-import { HttpServer } from "./http-server.ts";
+import { type Access, HttpServer } from "./http-server.ts";
+import { UNRESTRICTED } from "./viewer.ts";
 
 const feed = new EventFeed();
 const status = { nodeId: 7, clusterId: "c" };
 /** A stub node with only the properties that the tested endpoints use. */
 const stub = { status, unreadiness: "recovering" as string | null };
 const node = stub as unknown as HoldfastNode;
+const open: Access = { secure() {}, identify: (_, __, done) => done(UNRESTRICTED), lacksCertificate: () => false };
 const server = new HttpServer(
   createNodePorts({ logLevel: "error", logFormat: "json", logDescriptor: 2 }),
   node,
   feed,
   "127.0.0.1",
+  open,
 );
 
 before(() => new Promise<void>((resolve, reject) => server.listen(0, reject, resolve)));
@@ -98,7 +101,7 @@ test("a clock probe measures another clock's offset to within one round trip", a
   const shiftNs = 4_000e9;
   const shifted = { id: () => "another", nowNs: () => Number(process.hrtime.bigint()) + shiftNs };
   const ports = createNodePorts({ logLevel: "error", logFormat: "json", logDescriptor: 2 });
-  const other = new HttpServer(ports, node, new EventFeed(), "127.0.0.1", shifted);
+  const other = new HttpServer(ports, node, new EventFeed(), "127.0.0.1", open, shifted);
   await new Promise<void>((resolve, reject) => other.listen(0, reject, resolve));
   try {
     const reading = await probeClock({ host: "127.0.0.1", port: other.port });
@@ -141,7 +144,7 @@ test("an exception while a request is handled closes only its connection", async
   const ports = createNodePorts({ logLevel: "error", logFormat: "json", logDescriptor: 2 });
   const logged: string[] = [];
   context.mock.method(ports.logger, "error", (message: string) => logged.push(message));
-  const broken = new HttpServer(ports, {} as HoldfastNode, new EventFeed(), "127.0.0.1");
+  const broken = new HttpServer(ports, {} as HoldfastNode, new EventFeed(), "127.0.0.1", open);
   await new Promise<void>((resolve, reject) => broken.listen(0, reject, resolve));
   context.after(() => broken.close());
   await assert.rejects(fetch(`http://127.0.0.1:${broken.port}/clock`), { message: "fetch failed" });

@@ -1,4 +1,3 @@
-import { timingSafeEqual } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { EventFeed } from "../../core/base/events.ts";
 import { isLoopback } from "../../core/base/network-address.ts";
@@ -8,12 +7,20 @@ import { type NodeFaults, parseFaultState } from "../faults/node-faults.ts";
 import { cutPower } from "../faults/power-cut.ts";
 import type { VolatileDisk } from "../faults/volatile-disk.ts";
 import { SharedRuns } from "../metrics/shared-runs.ts";
+import { visibleSeries } from "../metrics/visible-series.ts";
 import type { NodePorts } from "../process/ports.ts";
 import { RELEASE } from "../release.ts";
 import { type EventClock, machineClock } from "./event-clock.ts";
 import { EventStream, TRAFFIC_CHOICES } from "./event-stream.ts";
 import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.ts";
+import { type HttpAccess, hasBearerToken, type Refusal } from "./http-access.ts";
 import { type LazyRegistry, SERVER_OPTIONS } from "./lazy-registry.ts";
+import { UNRESTRICTED, type Viewer } from "./viewer.ts";
+
+const HEALTH_PATHS = ["/healthz", "/readyz", "/caught-up", "/safe-to-stop"];
+const PATHS = [...HEALTH_PATHS, "/metrics", "/events", "/clock"];
+
+export type Access = Pick<HttpAccess, "secure" | "identify" | "lacksCertificate">;
 
 /** The objects through which a supervisor injects faults, and the token that it must send. */
 interface FaultControl {
@@ -23,9 +30,9 @@ interface FaultControl {
 }
 
 /**
- * Serves health, readiness, metrics, events and the event clock for one node. On a loopback
- * address, only requests for a loopback host name are accepted, so that a website whose name
- * resolves to 127.0.0.1 has no access.
+ * Serves health, readiness, metrics, events and the event clock for one node. A stranger to a cluster with logins
+ * gets only the verdicts of the health checks. On a loopback address, only requests for a loopback host name are
+ * accepted, so that a website whose name resolves to 127.0.0.1 has no access.
  */
 export class HttpServer {
   private readonly ports: NodePorts;
@@ -34,6 +41,7 @@ export class HttpServer {
   private readonly stream: EventStream;
   private readonly clock: EventClock;
   private readonly host: string;
+  private readonly access: Access;
   private readonly server: Server;
   private faults: FaultControl | null = null;
   private registry: LazyRegistry | null = null;
@@ -44,6 +52,7 @@ export class HttpServer {
     node: HoldfastNode,
     events: EventFeed,
     host: string,
+    access: Access,
     clock = machineClock,
     eventScale = 1,
   ) {
@@ -53,17 +62,11 @@ export class HttpServer {
     this.clock = clock;
     this.stream = new EventStream(events, ports.timers, clock, eventScale);
     this.host = host;
-    this.server = createServer(SERVER_OPTIONS, (request, response) => {
-      try {
-        this.handle(request, response);
-      } catch (error) {
-        ports.logger.error("An HTTP request failed, which is a bug in Holdfast. Closing the connection.", {
-          component: "http",
-          error: error instanceof Error ? (error.stack ?? error.message) : String(error),
-        });
-        response.destroy();
-      }
-    });
+    this.access = access;
+    this.server = createServer(SERVER_OPTIONS, (request, response) =>
+      this.contain(response, () => this.handle(request, response)),
+    );
+    access.secure(this.server);
   }
 
   /** The bound port; 0 before listening. */
@@ -87,7 +90,6 @@ export class HttpServer {
 
   serveRegistry(registry: LazyRegistry): void {
     this.registry = registry;
-    registry.secure(this.server);
   }
 
   close(): void {
@@ -96,9 +98,20 @@ export class HttpServer {
     this.server.closeAllConnections();
   }
 
+  private contain(response: ServerResponse, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.ports.logger.error("An HTTP request failed, which is a bug in Holdfast. Closing the connection.", {
+        component: "http",
+        error: error instanceof Error ? (error.stack ?? error.message) : String(error),
+      });
+      response.destroy();
+    }
+  }
+
   private handle(request: IncomingMessage, response: ServerResponse): void {
     this.ports.loop.beginWork("HTTP request", request.url ?? "", null);
-    response.setHeader("Server", `Holdfast/${RELEASE}`);
     if (isLoopback(this.host) && !namesLoopback(request)) {
       send(response, 403, LOOPBACK_ADVICE);
       return;
@@ -108,69 +121,71 @@ export class HttpServer {
       return;
     }
     if (this.registry?.serves(request)) {
-      this.registry.handle(request, response);
+      if (this.access.lacksCertificate(request)) response.destroy();
+      else this.registry.handle(request, response);
       return;
     }
     if (request.method !== "GET" && request.method !== "HEAD") {
       send(response.setHeader("Allow", "GET, HEAD"), 405, "Use GET or HEAD.\n");
       return;
     }
-    switch (request.url?.split("?")[0]) {
-      case "/healthz":
-        // Any response shows that the event loop is running.
-        send(response, 200, "ok\n");
-        break;
-      case "/readyz":
-        this.sendReadiness(response, "ready", this.node.unreadiness);
-        break;
-      case "/caught-up":
-        this.sendReadiness(response, "caught up", this.catchUp.obstacle());
-        break;
-      case "/safe-to-stop":
-        this.sendStopCheck(request.url.split("?")[1] ?? "", response);
-        break;
-      case "/metrics":
-        this.sendMetrics(response);
-        break;
-      case "/events":
-        this.sendEvents(request, response);
-        break;
-      case "/clock":
-        this.sendClock(response);
-        break;
-      default:
-        this.sendNotFound(
-          response,
-          "Unknown path. Use /healthz, /readyz, /caught-up, /safe-to-stop, /metrics, /events or /clock.\n",
-        );
+    const [path, query = ""] = (request.url ?? "").split("?");
+    if (!PATHS.includes(path)) {
+      this.sendNotFound(response, `Unknown path. Use ${PATHS.slice(0, -1).join(", ")} or ${PATHS.at(-1)}.\n`);
+      return;
     }
+    this.access.identify(request, path !== "/events", (result) =>
+      this.contain(response, () => this.serve(path, query, request, response, result)),
+    );
   }
 
-  private sendReadiness(response: ServerResponse, state: string, obstacle: string | null): void {
-    if (obstacle === null) send(response, 200, `${state}\n`);
-    else {
-      const wait = this.node.health?.quorumWait() ?? null;
-      send(response, 503, `not ${state}: ${obstacle}\n${wait === null ? "" : `${wait}\n`}`);
-    }
+  private serve(
+    path: string,
+    query: string,
+    request: IncomingMessage,
+    response: ServerResponse,
+    viewer: Viewer | Refusal,
+  ): void {
+    // The client may have left while its password was checked.
+    if (response.destroyed) return;
+    const isKnown = !("status" in viewer);
+    if (isKnown) response.setHeader("Server", `Holdfast/${RELEASE}`);
+    if (HEALTH_PATHS.includes(path)) this.sendHealth(path, query, response, () => isKnown && viewer.seesAllTopics());
+    else if (!isKnown) {
+      if (viewer.status === 401) response.setHeader("WWW-Authenticate", 'Basic realm="Holdfast"');
+      send(response, viewer.status, `${viewer.text}\n`);
+    } else if (path === "/metrics") this.sendMetrics(response, viewer);
+    else if (path === "/events") this.sendEvents(request, response, query, viewer);
+    else this.sendClock(response);
   }
 
-  private sendEvents(request: IncomingMessage, response: ServerResponse): void {
-    const given = new URLSearchParams(request.url?.split("?")[1]).get("traffic") ?? "all";
+  /** Sends the verdict of a health check. Its reasons name nodes and partitions, so not everybody gets them. */
+  private sendHealth(path: string, query: string, response: ServerResponse, seesReasons: () => boolean): void {
+    if (path === "/healthz") {
+      // Any response shows that the event loop is running.
+      send(response, 200, "ok\n");
+    } else if (path !== "/safe-to-stop") {
+      const [state, obstacle] =
+        path === "/readyz" ? ["ready", this.node.unreadiness] : ["caught up", this.catchUp.obstacle()];
+      const wait = obstacle === null ? null : (this.node.health?.quorumWait() ?? null);
+      if (obstacle === null) send(response, 200, `${state}\n`);
+      else
+        send(response, 503, `not ${state}${seesReasons() ? `: ${obstacle}${wait === null ? "" : `\n${wait}`}` : ""}\n`);
+    } else if (query !== "" && query !== "allow-downtime")
+      send(response, 400, "Unknown query. Use /safe-to-stop or /safe-to-stop?allow-downtime.\n");
+    else
+      this.node.checkStop(query !== "", (obstacles) => {
+        if (obstacles.length === 0) send(response, 200, "safe to stop\n");
+        else send(response, 503, `${["not safe to stop", ...(seesReasons() ? obstacles : [])].join("\n")}\n`);
+      });
+  }
+
+  private sendEvents(request: IncomingMessage, response: ServerResponse, query: string, viewer: Viewer): void {
+    const given = new URLSearchParams(query).get("traffic") ?? "all";
     const traffic = TRAFFIC_CHOICES.find((each) => each === given);
     if (traffic === undefined)
       send(response, 400, `Invalid traffic: ${JSON.stringify(given)}. Use one of ${TRAFFIC_CHOICES.join(", ")}.\n`);
-    else this.stream.serve(request, response, this.clock.id(this.node.status.clusterId), traffic);
-  }
-
-  private sendStopCheck(query: string, response: ServerResponse): void {
-    if (query !== "" && query !== "allow-downtime") {
-      send(response, 400, "Unknown query. Use /safe-to-stop or /safe-to-stop?allow-downtime.\n");
-      return;
-    }
-    this.node.checkStop(query !== "", (obstacles) => {
-      if (obstacles.length === 0) send(response, 200, "safe to stop\n");
-      else send(response, 503, `not safe to stop\n${obstacles.join("\n")}\n`);
-    });
+    else this.stream.serve(request, response, this.clock.id(this.node.status.clusterId), traffic, viewer);
   }
 
   /** Responds with 404. Clients of a schema registry probe for features, and need that response as JSON. */
@@ -193,7 +208,7 @@ export class HttpServer {
     response.end(`${JSON.stringify({ node: nodeId, clock, tNs: this.clock.nowNs() })}\n`);
   }
 
-  private sendMetrics(response: ServerResponse): void {
+  private sendMetrics(response: ServerResponse, viewer: Viewer): void {
     // The library is loaded on the first scrape, because most test clusters are never scraped.
     this.metrics ??= import("../metrics/metrics.ts").then(({ NodeMetrics }) => {
       const metrics = new NodeMetrics(this.node, this.ports);
@@ -201,6 +216,7 @@ export class HttpServer {
     });
     this.metrics
       .then((metrics) => metrics.run())
+      .then((chunks) => (viewer === UNRESTRICTED ? chunks : visibleSeries(chunks, viewer.allows)))
       .then(
         (chunks) => {
           response.setHeader("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
@@ -226,9 +242,7 @@ function handleFaultsRequest(
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
-  const given = Buffer.from(request.headers.authorization ?? "");
-  const wanted = Buffer.from(`Bearer ${token}`);
-  if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) {
+  if (!hasBearerToken(request, token)) {
     send(response, 401, "Only the supervisor of this cluster may set faults.\n");
     return;
   }

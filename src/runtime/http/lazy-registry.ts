@@ -1,8 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import type { Socket } from "node:net";
 import { isLoopback } from "../../core/base/network-address.ts";
 import type { ListenerConfig } from "../../core/config/node-config.ts";
-import { usesTls } from "../../core/config/security/login-settings.ts";
 import { registryListener } from "../../core/config/security/registry-listener.ts";
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import type { BrokerScope } from "../../core/server/front/scope.ts";
@@ -11,13 +9,12 @@ import type { RegistryHost, RegistryServer } from "../../registry/server.ts";
 import type { TlsContexts } from "../network/tls-contexts.ts";
 import { LOOPBACK_ADVICE, namesLoopback } from "./host-header.ts";
 import { nodeHttp } from "./node-http.ts";
+import { acceptTls } from "./optional-tls.ts";
 
 /** A bearer token that lists many groups exceeds Node's default limit. */
 export const SERVER_OPTIONS = { maxHeaderSize: 128 * 1024 };
 
 const PATHS = /^\/+(schemas|subjects|compatibility|config|mode|contexts|associations|v1|\?|$)/;
-const TLS_HANDSHAKE = 0x16;
-const FIRST_BYTE_TIMEOUT_MS = 60_000;
 
 export interface RegistryOptions extends Pick<RegistryHost, "run" | "issued"> {
   readonly tls: TlsContexts | undefined;
@@ -69,26 +66,9 @@ export class LazyRegistry {
     return server.listen({ host: host || undefined, port, exclusive: true });
   }
 
-  /** If the registry requires TLS, makes `server` accept it next to the plain HTTP of health checks. */
+  /** Makes a server that has only the registry's routes accept TLS. */
   secure(server: Server): void {
-    const { name, securityProtocol } = registryListener(this.node.config) as ListenerConfig;
-    const { tls } = this.options;
-    if (tls === undefined || !usesTls(securityProtocol)) return;
-    const serveHttp = (server.listeners("connection")[0] as (socket: Socket) => void).bind(server);
-    const secured = process.getBuiltinModule("node:tls").createServer(tls.server(name), serveHttp);
-    tls.keepCurrent(name, secured);
-    secured.on("tlsClientError", (_, socket) => socket.destroy());
-    server.removeAllListeners("connection").on("connection", (socket: Socket) => {
-      const close = (): void => void socket.destroy();
-      socket.on("error", close).setTimeout(FIRST_BYTE_TIMEOUT_MS, close);
-      socket.once("readable", () => {
-        const first = socket.setTimeout(0, close).read() as Buffer | null;
-        if (first === null) return close();
-        socket.unshift(first);
-        if (first[0] === TLS_HANDSHAKE) secured.emit("connection", socket);
-        else serveHttp(socket);
-      });
-    });
+    acceptTls(server, this.node.config, this.options.tls);
   }
 
   private use(work: (server: RegistryServer) => void, onFailed: (reason: string) => void): void {

@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import { assert } from "../../core/base/assert.ts";
 import { clientAuthOf, ListenerValues, type NamedValues } from "../../core/config/listener-values.ts";
 import type { NodeConfig } from "../../core/config/node-config.ts";
-import { tlsListenersOf } from "../../core/config/security/login-settings.ts";
+import { httpTlsListener } from "../../core/config/security/http-security.ts";
+import { tlsListenersOf, usesSasl } from "../../core/config/security/login-settings.ts";
 import { isListenerTlsStore } from "../../core/config/synonyms.ts";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.ts";
 import type { ListenerCertificate } from "../../core/ports/tls-stores.ts";
@@ -185,7 +186,10 @@ function buildContexts(config: NodeConfig, overrides: ReadonlyMap<string, string
   const names = tlsListenersOf(config);
   const valuesOf = (name: string): ListenerValues => new ListenerValues({ properties }, name);
   const servers = new Map(
-    names.servers.map((name) => [name, serverOptions(valuesOf(name), config.protocols.get(name) === 3)]),
+    [...new Set([...names.servers, httpTlsListener(config) ?? []].flat())].map((name) => [
+      name,
+      serverOptions(valuesOf(name), usesSasl(config.protocols.get(name) ?? 0)),
+    ]),
   );
   const clients = new Map<string, ConnectionOptions>();
   let probeProblem: string | undefined;
@@ -214,13 +218,13 @@ function requireOptions<T>(contexts: ReadonlyMap<string, T>, name: string): T {
   return found;
 }
 
-function serverOptions(values: NamedValues, usesSasl: boolean): TlsOptions {
+function serverOptions(values: NamedValues, hasSasl: boolean): TlsOptions {
   const options = secureContextOptions(values);
   if (options.key === undefined) {
     const reason = "a listener with TLS needs it, or ssl.keystore.key and ssl.keystore.certificate.chain";
     throw new TlsSettingError(values.nameOf("ssl.keystore.location"), null, reason);
   }
-  const requested = clientAuthOf(values, usesSasl);
+  const requested = clientAuthOf(values, hasSasl);
   assert(requested !== null, "ssl.client.auth must have been validated");
   if (requested !== "none" && options.ca === undefined) {
     const reason = `${values.nameOf("ssl.client.auth")}=${requested} needs it, to verify the clients' certificates`;

@@ -14,6 +14,7 @@ import { StorageError } from "../../core/storage/storage-error.ts";
 import { processDescriptors } from "../disk/descriptors.ts";
 import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.ts";
 import { type FaultPermit, NodeFaults, takeFaultPermit } from "../faults/node-faults.ts";
+import { readingToken } from "../faults/reading-token.ts";
 import { VolatileDisk } from "../faults/volatile-disk.ts";
 import type { HttpServer } from "../http/http-server.ts";
 import { LazyRegistry, type RegistryOptions } from "../http/lazy-registry.ts";
@@ -88,6 +89,7 @@ export class NodeProcess {
   private http: HttpServer | null = null;
   private readonly initialControllers: InitialControllers["initialControllers"];
   private isStopping = false;
+  private hasBeenReady = false;
   private readonly onReady: () => void;
 
   /**
@@ -226,13 +228,18 @@ export class NodeProcess {
   }
 
   private serveHttp(host: string, port: number): void {
-    import("../http/http-server.ts").then(
-      ({ HttpServer }) => {
-        if (this.isStopping) return;
+    Promise.all([import("../http/http-server.ts"), import("../http/http-access.ts")]).then(
+      ([{ HttpServer }, { HttpAccess }]) => {
+        const { faults, volatileDisk, permit, node } = this;
+        if (this.isStopping || node.parts === null) return;
+        const access = new HttpAccess(node.parts.scope, {
+          tls: this.registryOptions.tls,
+          supervisorToken: permit && readingToken(permit.token),
+          hasStarted: () => this.hasBeenReady,
+        });
         const eventScale = heapPartScale("events", this.node.config.memory);
-        this.http = new HttpServer(this.ports, this.node, this.events, host, undefined, eventScale);
+        this.http = new HttpServer(this.ports, this.node, this.events, host, access, undefined, eventScale);
         if (this.registry !== null) this.http.serveRegistry(this.registry);
-        const { faults, volatileDisk, permit } = this;
         if (faults !== null && volatileDisk !== null && permit !== null)
           this.http.allowFaults({ faults, disk: volatileDisk, token: permit.token });
         this.http.listen(port, (error) => this.onListenError("http.listeners", host, port, error));
@@ -242,6 +249,7 @@ export class NodeProcess {
   }
 
   private onNodeReady(): void {
+    this.hasBeenReady = true;
     this.ports.logger.info("The node is ready.", {
       component: "process",
       startMs: Math.round(performance.now()),

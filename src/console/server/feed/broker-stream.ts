@@ -1,4 +1,3 @@
-import type { Address } from "../../../admin/client/broker-link.ts";
 import { type ClockReading, probeClock } from "../../../admin/clock-probe.ts";
 import {
   EventSource,
@@ -6,6 +5,7 @@ import {
   type EventSourceOptions,
   type StreamedEvent,
 } from "../../../admin/event-source.ts";
+import type { HttpEndpoint } from "../../../admin/http-endpoint.ts";
 import type { EventScope } from "../../../core/base/events.ts";
 import type { ReportedEvent } from "./feed.ts";
 
@@ -14,7 +14,7 @@ const RETRY_MS = 200;
 /** A broker whose events the console receives. */
 export interface StreamedBroker {
   readonly id: number;
-  readonly address: Address;
+  readonly address: HttpEndpoint;
   /**
    * Returns whether the broker is known to be running. The console does not wait for events from a
    * stopped broker.

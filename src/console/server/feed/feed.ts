@@ -126,7 +126,7 @@ export class ConsoleFeed {
       const { kind, tNs = toNs } = event;
       if (!POLLED_KINDS.includes(kind) || tNs < fromNs || tNs >= toNs) this.add(event);
     };
-    const broker = { id, address, isUp: () => true, pid: () => null };
+    const broker = { id, address: this.target.endpointAt(address), isUp: () => true, pid: () => null };
     this.streams.push(new BrokerStream(broker, this.clockShifts, emit, { scope: this.scope, fromBeginning: true }));
   }
 
@@ -347,11 +347,16 @@ export class ConsoleFeed {
   private streamedBrokers(): StreamedBroker[] {
     const { local, http } = this.target;
     if (local === null)
-      return http.map(({ broker, ...address }) => ({ id: broker, address, isUp: () => true, pid: () => null }));
+      return http.map(({ broker, ...address }) => ({
+        id: broker,
+        address: this.target.endpointAt(address),
+        isUp: () => true,
+        pid: () => null,
+      }));
     return local.brokers.flatMap((each) => {
       const { id, httpPort } = each.plan;
       if (httpPort === null) return [];
-      const address = { host: local.plan.host, port: httpPort };
+      const address = this.target.endpointAt({ host: local.plan.host, port: httpPort });
       return [{ id, address, isUp: () => each.state === "running", pid: () => each.pid }];
     });
   }

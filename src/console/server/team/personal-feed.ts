@@ -1,8 +1,8 @@
+import { rightsForEvent, withoutClientReason } from "../../../core/security/event-rights.ts";
 import type { ConsoleEvent, Hello } from "../../event.ts";
 import type { StreamedFeed } from "../feed/event-response.ts";
 import type { ConsoleFeed, ReportedEvent, Watcher } from "../feed/feed.ts";
 import type { RouteFeed } from "../served-cluster.ts";
-import { rightsForEvent } from "./event-rights.ts";
 import type { KnownRights } from "./known-rights.ts";
 import type { Login } from "./logins.ts";
 
@@ -77,9 +77,4 @@ export class PersonalFeed implements RouteFeed, StreamedFeed {
     if (event.kind === "action") return event.detail?.person === this.login.id;
     return rightsForEvent(event)?.every((right) => this.rights.has(right)) ?? false;
   }
-}
-
-/** A member's own reason for a rebalance may name any topic. Its group's description does not have it. */
-function withoutClientReason<T extends { readonly cause?: string | null }>(item: T): T {
-  return item.cause ? { ...item, cause: item.cause.split("; client reason: ")[0] } : item;
 }

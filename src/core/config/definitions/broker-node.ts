@@ -1,4 +1,4 @@
-import { boolean, className, ignored, int, LONG_MAX, list, long, required, text } from "../definition.ts";
+import { boolean, className, ignored, int, LONG_MAX, list, long, password, required, text } from "../definition.ts";
 import { MIN_MEMORY_LIMIT_BYTES } from "../memory/budget.ts";
 
 /** General node and topic configs, and Holdfast's own configs. */
@@ -391,5 +391,16 @@ export const brokerNode = [
     "Lowest level that is logged. The environment variable HOLDFAST_LOG_LEVEL takes precedence.",
     { oneOf: ["debug", "info", "warn", "error"] },
   ),
-  text("http.listeners", null, "medium", "HOST:PORT of the HTTP server for health, metrics and events. Default: none."),
+  password(
+    "holdfast.metrics.token",
+    null,
+    "medium",
+    "Bearer token with which Prometheus reads all metrics, even while the node does not know its users. To replace it, list the old and the new one with a comma. Default: none.",
+  ),
+  text(
+    "http.listeners",
+    null,
+    "medium",
+    "HOST:PORT of the HTTP server for health, metrics and events. It also accepts TLS if a listener does. Otherwise, https://HOST:PORT makes it accept TLS with `ssl.keystore.location`. Default: none.",
+  ),
 ] as const;
