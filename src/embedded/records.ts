@@ -39,7 +39,7 @@ export interface NewRecord {
   readonly headers?: Readonly<Record<string, string | Uint8Array | null>> | readonly NewHeader[];
   /**
    * Partition to write to. Default: chosen by hashing the key, as Kafka's producer does, or 0 if
-   * there is no key.
+   * there is no key. In a compacted topic, a key goes where its earlier records are.
    */
   readonly partition?: number;
   /** Timestamp, in ms since 1970. Default: now. */

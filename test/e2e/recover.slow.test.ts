@@ -44,7 +44,8 @@ test("with one replica, a bad batch costs that batch only, after the operator ag
   assert.equal((await nodes.run(["recover", "--dry-run"])).code, 1);
   assert.match(await nodes.out(["recover", "--yes"]), /Gave up offsets 1–2 of t-0/);
 
-  assert.deepEqual(await nodes.values("t"), ["first", "last"]);
+  const { code, stdout } = await nodes.run(["consume", "t", "--from-beginning"]);
+  assert.deepEqual([code, stdout], [5, "first\nlast\n"]);
   await nodes.produce("t", ["new"]);
   await group.node(1).stop();
   succeeded(await holdfast(["recover", "--data-dir", nodes.dataDir(1)]));

@@ -130,7 +130,18 @@ test("produce checks a file before it sends the first record, from the position 
     try {
       await handle.read(Buffer.alloc(4), 0, 4, null);
       const where = ["--bootstrap-server", ready.bootstrapServers, "--schema-registry", ready.registryUrl];
-      const args = [MAIN, "produce", "files", "--input", "csv", "--schema", "files-value", ...where];
+      const args = [
+        MAIN,
+        "produce",
+        "files",
+        "--input",
+        "csv",
+        "--schema",
+        "files-value",
+        "--skip-column",
+        "remark",
+        ...where,
+      ];
       return spawnSync(process.execPath, args, { stdio: [handle.fd, "pipe", "pipe"], encoding: "utf8" });
     } finally {
       await handle.close();

@@ -37,7 +37,7 @@ test("consume prints the records that match its filters", async () => {
     ["--partition 0 --offset 2 --contains Z --max-messages 1", [3]],
     ["--since 7h --until 3h", [1, 4]],
     ["--since 30m", []],
-    ["--from-beginning --key 42 --key-format long", []],
+    ["--from-beginning --key 42 --key-format long --accept-incomplete", []],
     ["--last 2 --key k0", [2, 4]],
   ] as const) {
     const lines = expected.map((n) => `{"n":${n}}\n`).join("");

@@ -182,7 +182,11 @@ test("`produce --transactional-id` commits either all records of a run or none",
   assert.deepEqual(await ended, [1, null], printed);
   assert.match(printed, /Stopped by SIGTERM\.\n.*Transaction ledger was aborted/);
   assert.deepEqual(await read(), ["1", "2", "3", "4"]);
-  assert.equal((await out("consume", "ledger", "--from-beginning")).match(/half/g)?.length, 2, "both were written");
+  assert.equal(
+    (await out("consume", "ledger", "--from-beginning", "--isolation", "read_uncommitted")).match(/half/g)?.length,
+    2,
+    "both were written",
+  );
 });
 
 test("a transaction unknown to its coordinator is listed as hanging and can be aborted", async () => {
