@@ -48,7 +48,6 @@ export function planCleaning(log: Log, evenIfClean = false): CleaningPlan | null
   let clean = 0;
   let dirty = 0;
   let isOverdue = false;
-  const { clock } = log.context.ports;
   for (let i = 0; i < log.segments.all.length && log.segments.all[i].baseOffset < end; i++) {
     const segment = log.segments.all[i];
     if (log.segments.all[i + 1].baseOffset <= firstDirtyOffset) {
@@ -56,11 +55,33 @@ export function planCleaning(log: Log, evenIfClean = false): CleaningPlan | null
       continue;
     }
     dirty += segment.size;
-    const timestamp = isOverdue || segment.size === 0 ? -1 : segment.firstBatchTimestamp();
-    if (timestamp >= 0 && segment.arrivalMs(timestamp, clock) < nowMs - log.config.maxCompactionLagMs) isOverdue = true;
+    isOverdue ||= exceedsMaxLag(log, segment, nowMs);
   }
   if (dirty === 0) return cleanPlan;
   return { ...bounds, firstDirtyOffset, dirtyRatio: dirty / (clean + dirty), isOverdue };
+}
+
+/** Returns whether the active segment must roll, because only then can `max.compaction.lag.ms` be met. Throws DiskError. */
+export function isActiveOverdue(log: Log): boolean {
+  const { activeSegment, context } = log;
+  if (!hasMaxLag(log) || !log.hasTopicConfig || log.isMoving || log.holes.needsRepair) return false;
+  const nowMs = context.ports.clock.wallMs();
+  // Records with old timestamps would otherwise get a segment after every cleaning of any log.
+  return (
+    nowMs - activeSegment.createdMs >= context.config.cleaner.backoffMs && exceedsMaxLag(log, activeSegment, nowMs)
+  );
+}
+
+export function hasMaxLag({ config }: Log): boolean {
+  return config.maxCompactionLagMs < Number.MAX_SAFE_INTEGER;
+}
+
+function exceedsMaxLag({ config, context }: Log, segment: Segment, nowMs: number): boolean {
+  if (segment.size === 0) return false;
+  const first = segment.firstBatchTimestamp();
+  // A record without a timestamp is at least as old as the segment's last write.
+  const timestamp = first >= 0 ? first : segment.modifiedMs;
+  return segment.arrivalMs(timestamp, context.ports.clock) < nowMs - config.maxCompactionLagMs;
 }
 
 /**

@@ -297,6 +297,20 @@ test("a timestamp in the future does not suspend max.compaction.lag.ms", () => {
   assert.equal(contents(opened), "1:a=2 2:b=1");
 });
 
+for (const [name, aheadMs] of Object.entries({ current: 0, future: 1_800_000, no: null }))
+  test(`an idle log with ${name} timestamps loses an erased value after max.compaction.lag.ms`, () => {
+    const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 1, maxCompactionLagMs: 60000 }, STORAGE);
+    const timestamp = aheadMs === null ? -1 : opened.ports.clock.wallMs() + aheadMs;
+    for (const text of ["a=1", "b=1", "a"]) append(opened, text, { timestamp });
+    clean(opened, false);
+    assert.deepEqual(baseOffsets(opened.log), [0]);
+    for (let round = 0; round < 2; round++) clean(opened, false);
+    assert.match(contents(opened), /^1:b=1 2:a[^ ]*$/);
+    for (let round = 0; round < 5; round++) clean(opened, false);
+    assert.equal(contents(opened), "1:b=1 2-2:", "the tombstone has the key, so only its empty batch may stay");
+    assert.equal(opened.log.activeSegment.baseOffset, 3);
+  });
+
 test("a jitter above the maximum compaction lag does not give each batch its own segment", () => {
   const opened = openLog({ ...COMPACT, segmentJitterMs: 86_400_000, maxCompactionLagMs: 60000 }, STORAGE);
   append(opened, "a=1");

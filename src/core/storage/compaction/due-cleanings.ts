@@ -1,7 +1,14 @@
 import type { Log } from "../log.ts";
 import type { LogContext } from "../log-context.ts";
 import { rollLog } from "../segment-lifecycle.ts";
-import { awaitedOffset, type CleaningPlan, planAwaitedCleaning, planCleaning } from "./cleaning-plan.ts";
+import {
+  awaitedOffset,
+  type CleaningPlan,
+  hasMaxLag,
+  isActiveOverdue,
+  planAwaitedCleaning,
+  planCleaning,
+} from "./cleaning-plan.ts";
 
 /** The state of a compacted log at the moment when the clock skipped ahead. */
 interface SkippedLog {
@@ -80,7 +87,19 @@ export class DueCleanings {
    * Returns the next cleaning of the log and its time, or null if none is due. Throws DiskError.
    */
   next(log: Log): DueCleaning | null {
-    return this.nextAfterSkip(log) ?? nextAwaited(log);
+    return this.nextAfterSkip(log) ?? nextAwaited(log) ?? this.nextExpiry(log);
+  }
+
+  /** A tombstone still has its key, so a log with `max.compaction.lag.ms` loses it without waiting for more records. */
+  private nextExpiry(log: Log): DueCleaning | null {
+    const horizonMs = this.horizonOf(log);
+    const plan = hasMaxLag(log) && horizonMs < this.context.ports.clock.wallMs() ? planCleaning(log, true) : null;
+    return plan === null || plan.limits.nowMs <= horizonMs ? null : { plan, atMs: plan.limits.nowMs };
+  }
+
+  private horizonOf(log: Log): number {
+    // The horizons that were written before this broker started are unknown.
+    return this.horizons.get(log) ?? (log.offsets.cleanedOffset > 0 ? 0 : Number.POSITIVE_INFINITY);
   }
 
   private nextAfterSkip(log: Log): DueCleaning | null {
@@ -90,8 +109,7 @@ export class DueCleanings {
     if (plan !== null && plan.firstDirtyOffset < skipped.end) {
       return { plan, atMs: Math.min(plan.limits.nowMs, Math.max(this.fromMs, this.cleanableSinceMs(log, plan))) };
     }
-    // The horizons that were written before this broker started are unknown.
-    const horizonMs = this.horizons.get(log) ?? (log.offsets.cleanedOffset > 0 ? 0 : Number.POSITIVE_INFINITY);
+    const horizonMs = this.horizonOf(log);
     const again = horizonMs <= this.toMs ? planCleaning(log, true) : null;
     return again === null || again.limits.nowMs < horizonMs ? null : { plan: again, atMs: again.limits.nowMs };
   }
@@ -121,7 +139,7 @@ function nextAwaited(log: Log): DueCleaning | null {
   if (log.tombstones.dropOutside(log.logStartOffset, log.appendEndOffset)) log.listener?.onCleaningChanged?.();
   // Replicas roll at different offsets, and an idle log would never roll again.
   const offset = awaitedOffset(log);
-  if (offset > log.activeSegment.baseOffset && offset <= log.highWatermark) log.roll();
+  if ((offset > log.activeSegment.baseOffset && offset <= log.highWatermark) || isActiveOverdue(log)) log.roll();
   const plan = planAwaitedCleaning(log);
   return plan === null ? null : { plan, atMs: plan.limits.nowMs };
 }
