@@ -304,7 +304,7 @@ export const brokerNode = [
     "holdfast.allow.weaker.access",
     false,
     "low",
-    "Whether a node may be promoted, or start on restored data or Apache Kafka's, although it lacks TLS, logins or an authorizer that the metadata records.",
+    "Whether a node may be restored or promoted, or start on a backup, a snapshot or Apache Kafka's data, although it has less protection than the source had.",
   ),
   text(
     "holdfast.force.configs",
