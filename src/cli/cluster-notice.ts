@@ -48,6 +48,11 @@ export async function announceRegistry(
   note(`Using the schema registry at ${urls.map(address).join(",")}.`);
 }
 
+/** Returns whether the clusters file forbids changes to the selected cluster. */
+export async function isReadOnly(selection: Selection): Promise<boolean> {
+  return (await entryOf(selection))?.readOnly === true;
+}
+
 /** Returns the selected entry of the clusters file, or else an entry with one of the selected addresses. */
 async function entryOf({ named, bootstrapServers }: Selection): Promise<ClusterEntry | undefined> {
   if (named !== undefined) return named;

@@ -89,7 +89,7 @@ function parseCluster(properties: ClientProperties): ClusterEntry {
     if (value === undefined) return undefined;
     const found = parse(value);
     if (found !== null) return found;
-    throw invalid(setting, `must be an http or https address, not "${value.replace(/[^/]*@/g, "…@")}"`);
+    throw invalid(setting, `must be an http or https address, not "${value.replace(/.*@/, "…@")}"`);
   };
   return {
     name,

@@ -5,7 +5,7 @@ import { TOTAL_MS } from "../admin/client/patience.ts";
 import { shareAddress } from "../admin/client/shell-cluster.ts";
 import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
-import { announceCluster } from "./cluster-notice.ts";
+import { announceCluster, isReadOnly } from "./cluster-notice.ts";
 import { belongTo, onlyCluster, ownsAddresses, type Selection, select, sharesBroker } from "./cluster-selection.ts";
 import type { ClusterChoice } from "./options.ts";
 import { note } from "./output/output.ts";
@@ -105,7 +105,8 @@ export async function connectToChosen(choice: ClusterChoice, limitMs?: number): 
       ...timeouts,
       ...(limitMs !== undefined && { totalMs: Math.min(limitMs, timeouts?.totalMs ?? TOTAL_MS) }),
     },
-    isReadOnly: selection.named?.readOnly === true,
+    // Only a backup goes on without its change. Other reads must work even if the clusters file is invalid.
+    isReadOnly: choice.run?.name.startsWith("backup ") === true && (await isReadOnly(selection)),
     onThrottle: throttleReporter(note),
     onWait: (brokers, waitMs) =>
       note(`No response yet from ${brokers.join()}. Waiting for up to ${Math.ceil(waitMs / 1000)} s.`),

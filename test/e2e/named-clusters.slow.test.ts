@@ -164,8 +164,18 @@ test("a read-only cluster can be read and backed up, but not changed, even by it
     for (const variables of [named, { ...guarded, ...exported() }])
       await refused(line, /^holdfast: Cluster production is read-only/, variables);
   await succeed("topic delete-records orders --all --dry-run", named);
-  await succeed(`backup create ${join(shell.scratch, "backups")}`, named);
+  await succeed(`backup create ${join(shell.scratch, "backups")}`, { ...guarded, ...exported() });
   assert.deepEqual([await state(), logins], [earlier, []]);
+});
+
+test("the console of a read-only cluster logs in, and rejects changes", async (context) => {
+  const variables = { HOLDFAST_CLUSTERS_FILE: `${clustersFile}.guarded` };
+  const { child, lines, ended } = shell.start(["console", "--cluster", "production", "--port", "0"], "", variables);
+  context.after(() => child.kill() && ended);
+  const url = new URL((await lines(1))[0].replace("Console ", ""));
+  const headers = { Authorization: `Bearer ${url.searchParams.get("token")}` };
+  assert.match(await (await fetch(new URL("/api/topics", url), { headers })).text(), /"orders"/);
+  assert.match(await (await fetch(new URL("/api/status", url), { headers })).text(), /"readOnly":true/);
 });
 
 test("`env` points a shell at another cluster, and drops the previous one's variables", async () => {

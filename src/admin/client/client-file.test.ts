@@ -48,6 +48,10 @@ test("a file works with spaces at the ends of its lines, in any of Windows' enco
   }
 });
 
+test("a file may have its login in both forms, and its mechanism in lower case", () => {
+  assert.equal(errorFor([...JAVA, ...LIBRDKAFKA].join("\n").replaceAll("=PLAIN", "=plain")), null);
+});
+
 test("a file may be shared with other programs", () => {
   const others = [
     ...["[default]", "acks=all", "session.timeout.ms=45000", "spring.datasource.password=x", "server.ssl.enabled=true"],
@@ -83,6 +87,8 @@ for (const [text, message] of [
   ["security.protocol=SSL\nssl.ca.pem=text", /line 2: ssl\.ca\.pem: it has no certificate/],
   [LIBRDKAFKA.join(" "), /line 1: security\.protocol=SASL_SSL …: it must be one of/],
   [JAVA.join("\n").replace("required ", "required\n"), /line [34]: /],
+  [[...JAVA, "sasl.username=admin"].join("\n"), /line 4: sasl\.username would be ignored, because sasl\.jaas\.config/],
+  [LIBRDKAFKA.slice(0, 3).join("\n"), /line 3: sasl\.username is set, but sasl\.password is missing/],
   ["request.timeout.ms=30s", /line 1: request\.timeout\.ms=30s: it must be a whole number of milliseconds/],
   [`{"security.protocol": "SSL", "sasl.password": "${SECRET}"}`, /seems to be JSON/],
   ["kafka:\n  security:\n    protocol: SSL", /seems to be YAML/],

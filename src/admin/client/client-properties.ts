@@ -39,18 +39,25 @@ export function inJavaForm(
   }
   const identification = "ssl.endpoint.identification.algorithm";
   if (properties.get(identification)?.trim() === "none") properties.set(identification, "");
-  const mechanism = findMechanism(properties.get("sasl.mechanism")?.trim() ?? "");
+  // kafkajs and other clients write the mechanisms in lower case.
+  const wanted = properties.get("sasl.mechanism")?.trim().toUpperCase();
+  if (wanted !== undefined) properties.set("sasl.mechanism", wanted);
+  const mechanism = findMechanism(wanted ?? "");
   const usesSasl = /^\s*SASL/i.test(properties.get("security.protocol") ?? "");
   if (!usesSasl || properties.has(JAAS) || mechanism === null) return properties;
   const { module } = mechanism;
   const options = new Map<string, string>();
   for (const name of ["username", "password"]) {
     const value = properties.get(`sasl.${name}`);
-    if (value !== undefined) options.set(name, value);
+    if (value) options.set(name, value);
   }
   if (module === "oauthbearer" && properties.has("sasl.oauthbearer.token.endpoint.url")) {
     const line = jaasFileLine(files, module, invalid).line;
     return properties.set(JAAS, line ?? formatJaas({ module, options: oauthOptions(properties, files) }));
+  }
+  if (options.size === 1 && module !== "oauthbearer") {
+    const [has, lacks] = options.has("username") ? ["username", "password"] : ["password", "username"];
+    throw invalid(`sasl.${has} is set, but sasl.${lacks} is missing or empty.`);
   }
   if (options.size > 0) return properties.set(JAAS, formatJaas({ module, options }));
   const { file, line } = jaasFileLine(files, module, invalid);

@@ -57,6 +57,11 @@ const NEEDS: readonly (readonly [RegExp, string])[] = [
   [/^ssl\.((ca|key|certificate)\.(location|pem)|(key|trust)store\.(location|key|certificates?(\.chain)?))$/, "SSL"],
 ];
 
+const JAVA_TWINS = new Map([
+  ["sasl.mechanisms", "sasl.mechanism"],
+  ["sasl.username", "sasl.jaas.config"],
+]);
+
 /** Returns the first line that would be ignored, or null if there is none. */
 export function findIgnoredSetting(properties: ReadonlyMap<string, string>): IgnoredSetting | null {
   const lines = [...properties].filter(([, value]) => value !== "");
@@ -114,6 +119,10 @@ function meantBy(name: string): string | null {
 function checkEffect(name: string, value: string, properties: ReadonlyMap<string, string>): Finding {
   if (PLUG_INS.test(name) && !value.startsWith("org.apache.kafka."))
     return { problem: `${name} names a Java class, which Holdfast cannot run`, advice: "Remove the line." };
+  // A file may have a login in both forms, of which Java's applies.
+  const java = JAVA_TWINS.get(name);
+  if (java !== undefined && properties.get(java)?.toUpperCase().includes(value.toUpperCase()) === false)
+    return { problem: `${name} would be ignored, because ${java} has another value`, advice: "Remove one of the two." };
   const protocol = properties.get(PROTOCOL)?.toUpperCase();
   // An invalid protocol has an error of its own.
   if (protocol !== undefined && !/^((SASL_)?(PLAINTEXT|SSL))$/.test(protocol)) return null;

@@ -125,7 +125,7 @@ async function singleCluster(options: ConsoleCommandOptions): Promise<NamedClust
   const commandConfig = file ? resolve(file) : named && runtime?.httpLogin && COMMAND_CONFIG_PLACEHOLDER;
   const listeners = options.http ?? named?.http;
   const http = listeners === undefined ? [] : await brokerListeners({ http: listeners });
-  const readOnly = named?.readOnly === true;
+  const readOnly = await (await import("../cluster-notice.ts")).isReadOnly(selection);
   return {
     name: "",
     bootstrapServers,
