@@ -4,7 +4,7 @@ import { COMMAND_CONFIG_PLACEHOLDER } from "../console/command-line.ts";
 import type { NamedCluster } from "../console/server/serve.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
 import { type ClusterEntry, EXAMPLE, readClusters } from "./clusters-file.ts";
-import { brokerListeners } from "./launch/broker-listeners.ts";
+import { listenersAt } from "./launch/broker-listeners.ts";
 
 /** Returns the clusters in a file, for a console. Throws a usage `Failure` that names the file and the invalid line. */
 export async function clustersFromFile(path: string): Promise<NamedCluster[]> {
@@ -26,7 +26,7 @@ async function forConsole(entry: ClusterEntry): Promise<NamedCluster> {
       takesClusterLogin: entry.forwardsLogin,
     },
     connect,
-    http: http === undefined ? [] : await brokerListeners({ http }),
+    http: http === undefined ? [] : await listenersAt(http, runtime),
     runtime,
     // The people who use the console may not have this file, so its pages show a placeholder.
     commandConfig: runtime.httpLogin === undefined ? undefined : COMMAND_CONFIG_PLACEHOLDER,

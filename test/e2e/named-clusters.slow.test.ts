@@ -126,6 +126,24 @@ test("the shell's login and registry are not used for another cluster", async ()
   await succeed(`topic list --bootstrap-server ${production.bootstrapServers}`, { HOLDFAST_COMMAND_CONFIG: loginFile });
 });
 
+test("the shell's login does not go to the HTTP listener of another host", async (context) => {
+  const other = createServer().listen(0, "127.0.0.1");
+  await once(other, "listening");
+  const file = join(shell.scratch, "remote.properties");
+  const login = [
+    "security.protocol=SASL_PLAINTEXT",
+    "sasl.mechanism=PLAIN",
+    "sasl.username=ops",
+    "sasl.password=secret",
+  ];
+  writeFileSync(file, ["bootstrap.servers=kafka.invalid:9092", ...login].map((line) => `remote.${line}\n`).join(""));
+  const args = ["events", "--http", `127.0.0.1:${(other.address() as AddressInfo).port}`];
+  const { child, ended } = shell.start(args, "", { HOLDFAST_CLUSTERS_FILE: file, HOLDFAST_CLUSTER: "remote" });
+  context.after(() => child.kill() && ended.then(() => other.close()));
+  const [request] = await once(other, "request");
+  assert.equal(request.headers.authorization, undefined);
+});
+
 test("commands within `exec` use its cluster, whatever the shell selects", async () => {
   const words = ["exec", ...ONE_BROKER, "--", process.execPath, MAIN, "schema", "compatibility", "--set", "FULL"];
   const variables = { ...exported(), HOLDFAST_CLUSTERS_FILE: clustersFile, HOLDFAST_CLUSTER: "production" };

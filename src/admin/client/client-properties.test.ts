@@ -57,7 +57,9 @@ test("a folder of authorities gives the certificates that OpenSSL would find in 
 });
 
 test("librdkafka's special values and literal backslashes keep their meaning", () => {
-  const properties = translate("sasl.mechanisms=PLAIN\nsasl.username=corp\\tom\nssl.ca.location=probe");
+  const properties = translate(
+    "sasl.mechanisms=PLAIN\nsasl.username=corp\\tom\nsasl.password=x\nssl.ca.location=probe",
+  );
   assert.equal((parseJaas(properties.get("sasl.jaas.config") ?? "") as JaasEntry).options.get("username"), "corp\\tom");
   assert.equal(properties.has("ssl.truststore.certificates"), false);
   assert.throws(() => translate("enable.ssl.certificate.verification=false"), /=false: it must be true/);

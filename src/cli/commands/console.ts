@@ -104,7 +104,7 @@ Examples:
 
 /** Returns the cluster selected by the options. Throws a `Failure` if the brokers reject the console. */
 async function singleCluster(options: ConsoleCommandOptions): Promise<NamedCluster> {
-  const [{ Admin }, { chosenAccess, ownOption }, { brokerListeners }, { chosenRegistry }] = await Promise.all([
+  const [{ Admin }, { chosenAccess, ownOption }, { listenersAt }, { chosenRegistry }] = await Promise.all([
     import("../../admin/admin.ts"),
     import("../which-cluster.ts"),
     import("../launch/broker-listeners.ts"),
@@ -124,7 +124,7 @@ async function singleCluster(options: ConsoleCommandOptions): Promise<NamedClust
   const schemaRegistry = registry && options.forwardLogin ? { ...registry, takesClusterLogin: true } : registry;
   const commandConfig = file ? resolve(file) : named && runtime?.httpLogin && COMMAND_CONFIG_PLACEHOLDER;
   const listeners = options.http ?? named?.http;
-  const http = listeners === undefined ? [] : await brokerListeners({ http: listeners });
+  const http = listeners === undefined ? [] : await listenersAt(listeners, runtime);
   const readOnly = await (await import("../cluster-notice.ts")).isReadOnly(selection);
   return {
     name: "",

@@ -1,8 +1,10 @@
+import { parseBootstrapServers } from "../../admin/client/addresses.ts";
 import type { Address, HttpAddress } from "../../admin/client/broker-link.ts";
 import type { ClientRuntime } from "../../admin/client/client-runtime.ts";
 import type { HttpEndpoint } from "../../admin/http-endpoint.ts";
 import { isLoopback } from "../../core/base/network-address.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import type { Selection } from "../cluster-selection.ts";
 import type { ClusterChoice } from "../options.ts";
 
 export interface ListenerSelection extends ClusterChoice {
@@ -20,31 +22,20 @@ export interface ListenerSelection extends ClusterChoice {
  * none.
  */
 export async function brokerListeners(options: ListenerSelection): Promise<(HttpAddress & HttpEndpoint)[]> {
-  const [{ chosenAccess, chosenCluster }, { requireHttp }, { withLogin }] = await Promise.all([
-    import("../which-cluster.ts"),
-    import("../../admin/event-source.ts"),
-    import("../../admin/http-endpoint.ts"),
-  ]);
-  if (options.http !== undefined) {
-    const [{ parseBootstrapServers }, { probeClock }] = await Promise.all([
-      import("../../admin/client/addresses.ts"),
-      import("../../admin/clock-probe.ts"),
+  const [{ chosenAccess, chosenCluster, ownOption }, { givenSelection }, { requireHttp }, { withLogin }] =
+    await Promise.all([
+      import("../which-cluster.ts"),
+      import("../cluster-selection.ts"),
+      import("../../admin/event-source.ts"),
+      import("../../admin/http-endpoint.ts"),
     ]);
-    const addresses = parseBootstrapServers(options.http);
-    const runtime = await loginFor(addresses, options);
-    // Each broker reports its own id. If a broker does not respond, its position in the list serves
-    // as its id.
-    return Promise.all(
-      addresses.map(async (address, index) => {
-        const endpoint = withLogin(address, runtime);
-        return { ...endpoint, broker: (await probeClock(endpoint, 1))?.broker ?? index + 1 };
-      }),
-    );
-  }
+  const selection = await givenSelection(options);
+  const http = options.http ?? selection?.named?.http;
+  if (http !== undefined) return listenersAt(http, await loginFor(parseBootstrapServers(http), options, selection));
   const { brokers, httpToken } = await chosenCluster(options);
   requireHttp(brokers.map(({ httpPort }) => httpPort));
   const { runtime } = await chosenAccess(options);
-  const token = options.commandConfig === undefined ? httpToken : undefined;
+  const token = ownOption(options, "commandConfig", selection) === undefined ? httpToken : undefined;
   const found = brokers.flatMap(({ id, host, httpPort }) =>
     httpPort === null || (options.broker ?? id) !== id
       ? []
@@ -55,18 +46,55 @@ export async function brokerListeners(options: ListenerSelection): Promise<(Http
   throw new Failure(`Broker ${options.broker} does not exist. The cluster has brokers ${ids}.`, "", ExitCode.usage);
 }
 
-/** Returns the login for the addresses of --http, with which a command need not choose a cluster. */
-async function loginFor(addresses: readonly Address[], options: ListenerSelection): Promise<ClientRuntime | undefined> {
-  const [{ chosenAccess }, { runningClusters }, { runtimeFromFile }] = await Promise.all([
+/** Returns the listeners at the addresses `http`, with the login of `runtime`. */
+export async function listenersAt(
+  http: string,
+  runtime: ClientRuntime | undefined,
+): Promise<(HttpAddress & HttpEndpoint)[]> {
+  const [{ probeClock }, { withLogin }] = await Promise.all([
+    import("../../admin/clock-probe.ts"),
+    import("../../admin/http-endpoint.ts"),
+  ]);
+  // Each broker reports its own id. If a broker does not respond, its position in the list serves
+  // as its id.
+  return Promise.all(
+    parseBootstrapServers(http).map(async (address, index) => {
+      const endpoint = withLogin(address, runtime);
+      return { ...endpoint, broker: (await probeClock(endpoint, 1))?.broker ?? index + 1 };
+    }),
+  );
+}
+
+/** Returns the login for HTTP addresses, with which a command need not choose a cluster. */
+async function loginFor(
+  addresses: readonly Address[],
+  options: ListenerSelection,
+  selection: Selection | undefined,
+): Promise<ClientRuntime | undefined> {
+  const [{ chosenAccess }, { sharesBroker }, { runningClusters }, { runtimeFromFile }] = await Promise.all([
     import("../which-cluster.ts"),
+    import("../cluster-selection.ts"),
     import("../../cluster/runtime-directory.ts"),
     import("../../admin/client/client-security.ts"),
   ]);
-  if (options.cluster || options.bootstrapServer || process.env.KAFKA_BROKERS)
-    return (await chosenAccess(options)).runtime;
   const local = (await runningClusters()).find(({ brokers }) =>
     addresses.every(({ host, port }) => isLoopback(host) && brokers.some(({ httpPort }) => httpPort === port)),
   );
-  const file = options.commandConfig ?? local?.clientProperties;
+  let file = options.commandConfig;
+  if (selection !== undefined) {
+    // The login of the shell's cluster goes only to that cluster's hosts.
+    const { bootstrapServers, named, source } = selection;
+    const hosts = parseBootstrapServers(`${bootstrapServers},${named?.http ?? ""}`).map(hostOf);
+    const isOwn = local
+      ? sharesBroker(local, bootstrapServers)
+      : addresses.every((each) => hosts.includes(hostOf(each)));
+    if (isOwn || source.startsWith("--")) return (await chosenAccess(options)).runtime;
+    if (options.run?.variables.commandConfig !== undefined) file = undefined;
+  }
+  file ??= local?.clientProperties;
   return file === undefined ? undefined : runtimeFromFile(file);
+}
+
+function hostOf({ host }: Address): string {
+  return isLoopback(host) ? "localhost" : host.toLowerCase();
 }
