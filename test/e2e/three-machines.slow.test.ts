@@ -138,7 +138,10 @@ test("the guide works on three machines", { skip }, async (context) => {
 
   await context.test("the new cluster is durable, and serves a client over TLS", async () => {
     for (const title of ["Install", "Create the certificates", "Configure and start"]) await follow(title);
-    assert.match(await follow("Connect"), /You can stop one node\..*hello/s);
+    assert.match(await follow("Connect"), /You can stop one node\..*Using cluster production .*hello/s);
+    await run("export HOLDFAST_CLUSTER=production");
+    const audit = await run("for n in 1 2 3; do ssh root@kafka-$n cat /var/lib/holdfast/audit.log; done");
+    assert.match(audit, /"event":"change".*"principal":"User:admin".*"CreateTopics".*"orders"/);
     assert.match(await get(1, "/metrics"), /^holdfast_ack_after_fsync 1$/m);
   });
 
