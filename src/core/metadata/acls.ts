@@ -1,4 +1,4 @@
-import { EVERYONE, type Readers } from "../base/new-readers.ts";
+import { EVERY_USER, EVERYONE, type Readers } from "../base/new-readers.ts";
 import type { AccessControlEntryRecord } from "./records.ts";
 
 // The ids below come from Apache Kafka's protocol. "Any" and "match" occur only in filters.
@@ -105,6 +105,13 @@ export function readersOf(topic: string, acls: Iterable<Acl>, isOpen: boolean): 
   const reads = own.filter(({ operation }) => operation === AclOperation.read || operation === AclOperation.all);
   const withPermission = (type: number): Acl[] => reads.filter(({ permissionType }) => permissionType === type);
   return { allowed: withPermission(AclPermission.allow), denied: withPermission(AclPermission.deny) };
+}
+
+/** Returns the ACL that lets only super users read a topic. */
+export function denialToAll(topic: string): Acl {
+  const resource = { resourceType: AclResource.topic, resourceName: topic, patternType: AclPattern.literal };
+  const clients = { principal: EVERY_USER, host: ACL_WILDCARD };
+  return { ...resource, ...clients, operation: AclOperation.read, permissionType: AclPermission.deny };
 }
 
 /** Returns a string that is the same for ACLs that differ only in their ids. */

@@ -66,9 +66,11 @@ interface Notes {
   /** Clients cannot use a topic while it has this note, which never expires. */
   readonly restoring: RestorePlan;
   readonly restored: RestorePlan;
-  /** The ACLs of topics that one request has changed. The subject names the first of them. */
+  /** The ACLs of topics that one request has changed. The subject is a number, which is reused. */
   readonly acls: {
     readonly timeMs: number;
+    /** Time of a change that is not noted, because this note has replaced it or it was too large; −1 if none. */
+    readonly forgottenMs: number;
     readonly added: readonly Uuid[];
     readonly removed: readonly AccessControlEntryRecord[];
   };

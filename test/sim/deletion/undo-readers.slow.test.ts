@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Apis } from "../../../src/core/protocol/apis.ts";
 import { ACLS_FOR_OTHERS, changeReaders } from "../../support/read-acls.ts";
+import { range } from "../../support/state/fillers.ts";
 import type { StoryCluster } from "../story/cluster.ts";
 import { consume, undoCluster, undoNewest, withTopic } from "./undo-steps.ts";
 
@@ -65,3 +67,29 @@ test("a recreated topic with other readers is not replaced", async () => {
   await undoNewest(cluster, { replace: true });
   assert.equal(consume(cluster).length, 5);
 });
+
+for (const [title, requests, entries] of [
+  ["many requests", 257, 1],
+  ["one large request", 1, 400],
+] as const) {
+  test(`after ${title} for ACLs, only a topic without readers is restored`, async () => {
+    const cluster = await clusterWith(["+allow ann t"]);
+    cluster.deleteTopic();
+    const resource = { resourceType: 2, resourceName: "other", resourcePatternType: 3 };
+    for (const request of range(requests)) {
+      const principals = range(entries).map((entry) => `User:${request}-${entry}`);
+      const creations = principals.map((principal) => ({
+        ...resource,
+        principal,
+        host: "*",
+        operation: 3,
+        permissionType: 3,
+      }));
+      assert.equal(cluster.request(1, Apis.CreateAcls, 3, { creations }).results[0].errorCode, 0);
+    }
+    cluster.run(500);
+    await assert.rejects(undoNewest(cluster), /let User:ann read t, but have changed too much/);
+    await undoNewest(cluster, { name: "closed" });
+    assert.equal(consume(cluster, "closed").length, 5);
+  });
+}

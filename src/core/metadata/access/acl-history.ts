@@ -5,7 +5,11 @@ import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 import { type Acl, AclResource } from "../acls.ts";
 import type { MetadataImage } from "../image.ts";
 import type { AccessControlEntryRecord } from "../records.ts";
-import { type ConfigsByResource, noteRecords, notesIn } from "../undo-notes.ts";
+import { type ConfigsByResource, noteRecords, notesIn, readNote } from "../undo-notes.ts";
+
+/** The notes' subjects. A change takes the place of the oldest, so that changing ACLs cannot fill the heap. */
+const SLOTS = Array.from({ length: 256 }, (_, slot) => String(slot));
+const MAX_NOTE_CHARS = 8000;
 
 /** Returns the note for the ACLs that `records` add and remove, which have not been replayed yet. */
 export function aclChangeNote(
@@ -24,14 +28,20 @@ export function aclChangeNote(
     if (old?.resourceType === AclResource.topic) removed.push(old);
   }
   if (added.length + removed.length === 0) return [];
-  // An ACL is added once and removed once, so no other note has this subject.
-  const subject = added.length > 0 ? `+${added[0]}` : `-${removed[0].id}`;
-  return noteRecords(state.configs, "acls", subject, { timeMs: nowMs(), added, removed });
+  const notes = SLOTS.map((slot) => readNote(state.configs, "acls", slot));
+  const times = notes.map((note) => note?.timeMs ?? -1);
+  const oldest = times.indexOf(Math.min(...times));
+  const timeMs = nowMs();
+  const whole = { timeMs, forgottenMs: times[oldest], added, removed };
+  const fits = JSON.stringify(whole).length <= MAX_NOTE_CHARS;
+  const note = fits ? whole : { timeMs, forgottenMs: timeMs, added: [], removed: [] };
+  return noteRecords(state.configs, "acls", SLOTS[oldest], note);
 }
 
-/** Returns the ACLs that topics had at a time within the undo's window. */
-export function aclsAt(image: MetadataImage, timeMs: number): Acl[] {
+/** Returns the ACLs that topics had at a time within the undo's window; null if too many have changed since. */
+export function aclsAt(image: MetadataImage, timeMs: number): Acl[] | null {
   const later = [...notesIn(image, "acls").values()].filter((change) => change.timeMs >= timeMs);
+  if (later.some(({ forgottenMs }) => forgottenMs >= timeMs)) return null;
   const added = new Set(later.flatMap((change) => change.added));
   return [...image.acls.values(), ...later.flatMap(({ removed }) => removed)].filter(({ id }) => !added.has(id));
 }

@@ -3,7 +3,7 @@
 import { type Clients, clientsText } from "../../base/new-readers.ts";
 import { newReaderOf } from "../../metadata/access/access-rules.ts";
 import { aclsAt } from "../../metadata/access/acl-history.ts";
-import { CLUSTER_NAME } from "../../metadata/acls.ts";
+import { type Acl, CLUSTER_NAME, denialToAll } from "../../metadata/acls.ts";
 import { API_RULES } from "../../security/authorizer-rules.ts";
 import type { Entry } from "../../undo/catalogue.ts";
 import { isAuthorized } from "../front/access.ts";
@@ -22,12 +22,23 @@ export function restoreRefusal(call: BrokerCall<"undo">, { topic, timeMs }: Entr
   const { name, allowsNewReaders } = call.order;
   if (allowsNewReaders) return null;
   const acls = [...image.acls.values()];
-  const now = newReaderOf(config, [topic, acls], [name, acls]);
-  const reader = now ?? newReaderOf(config, [topic, aclsAt(image, timeMs)], [name, acls]);
-  if (reader === null) return null;
-  const source = now === null ? `did not let them read ${topic} when its records were removed` : `not ${topic}`;
-  const remedy = `Change the ACLs of ${name} first, choose another name with --as, or add --allow-new-readers.`;
-  return `the ACLs let ${nameFor(call, reader)} read ${name}, but ${source}. Nothing was changed. ${remedy}`;
+  const refusal = (before: readonly Acl[], clause: string): string | null => {
+    const reader = newReaderOf(config, [topic, before], [name, acls]);
+    const remedy = `Change the ACLs of ${name} first, choose another name with --as, or add --allow-new-readers.`;
+    return (
+      reader && `the ACLs let ${nameFor(call, reader)} read ${name}, but ${clause}. Nothing was changed. ${remedy}`
+    );
+  };
+  const then = aclsAt(image, timeMs);
+  return (
+    refusal(acls, `not ${topic}`) ??
+    (then === null
+      ? refusal(
+          [denialToAll(topic)],
+          `have changed too much to tell who could read ${topic} when its records were removed`,
+        )
+      : refusal(then, `did not let them read ${topic} when its records were removed`))
+  );
 }
 
 /** Names the clients only to a caller who may list the ACLs. */

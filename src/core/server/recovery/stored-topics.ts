@@ -1,7 +1,7 @@
-import { EVERY_USER, findNewReader } from "../../base/new-readers.ts";
+import { findNewReader } from "../../base/new-readers.ts";
 import { REMOTE_METADATA_TOPIC } from "../../config/tiered-storage.ts";
 import { savedAccessRules } from "../../metadata/access/access-rules.ts";
-import { ACL_WILDCARD, AclOperation, AclPattern, AclPermission, AclResource, readersOf } from "../../metadata/acls.ts";
+import { denialToAll, readersOf } from "../../metadata/acls.ts";
 import { isInternalTopic } from "../../metadata/coordinator-types.ts";
 import { ConfigResource, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
 import { imageFromSnapshot, snapshotRecords } from "../../metadata/snapshot.ts";
@@ -90,16 +90,13 @@ function gainsReaders({ id, name }: TopicImage, saved: MetadataImage, own: Metad
 
 /** Returns `image` with an ACL for each topic that denies Read to all users. It has the topic's id. */
 function withDenials(image: MetadataImage, topics: readonly TopicImage[]): MetadataImage {
-  const denials = topics.map(({ id, name }): MetadataRecord => {
-    const resource = { resourceType: AclResource.topic, resourceName: name, patternType: AclPattern.literal };
-    const entry = {
-      principal: EVERY_USER,
-      host: ACL_WILDCARD,
-      operation: AclOperation.read,
-      permissionType: AclPermission.deny,
-    };
-    return { kind: "AccessControlEntryRecord", version: 0, value: { id, ...resource, ...entry } };
-  });
+  const denials = topics.map(
+    ({ id, name }): MetadataRecord => ({
+      kind: "AccessControlEntryRecord",
+      version: 0,
+      value: { id, ...denialToAll(name) },
+    }),
+  );
   return imageFromSnapshot([...snapshotRecords(image), ...denials], image.offset, image.epoch);
 }
 

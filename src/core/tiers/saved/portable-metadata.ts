@@ -35,7 +35,7 @@ export function portableBatch(records: readonly RecordInput[], codecs: RecordCod
 }
 
 function isPortable({ kind, value }: MetadataRecord, showsUsers: boolean): boolean {
-  // The history of the ACLs can be larger than they are, and only the undo needs it.
+  // Only the undo needs the history of the ACLs, which would take room from the rest.
   if (kind === "ConfigRecord" && isNoteOf("acls", value)) return false;
   if (kind === "ConfigRecord")
     return value.resourceType !== ConfigResource.broker || !(isSecret(value.name) || isBackupReport(value.name));
