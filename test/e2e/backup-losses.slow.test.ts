@@ -57,7 +57,9 @@ test("a backup outlives a rollback of its records, until the user removes it", a
   await backUp(cluster, backups);
   assert.deepEqual(await idsIn(backups), [2, 4]);
   const [newest, dataDir] = [newDirectory(), newDirectory()];
-  assert.match((await cli.run(["backup", "restore", backups, "--data-dir", newest])).stderr, /which backup 2 had/);
+  const restoreNewest = ["backup", "restore", backups, "--data-dir", newest];
+  assert.match((await cli.run(restoreNewest)).stderr, /which backup 2 had\.\nAdd --allow-incomplete/);
+  await cli.out(...restoreNewest, "--allow-incomplete");
   await cli.out("backup", "restore", backups, "--id", "2", "--data-dir", dataDir);
   assert.deepEqual(await texts(await start(context, { dataDir }), "orders"), ["old", "lost"]);
 
@@ -138,7 +140,10 @@ test("a tiered topic is restored without its store, and can be tiered again in a
   assert.match(incomplete.stderr, /lacks 8 offsets .* archive-0 \(offsets 0–7\).*Backup 2 is incomplete/s);
   assert.deepEqual([incomplete.code, await idsIn(backups)], [1, [1, 2]]);
   assert.equal((await cli.run(["backup", "verify", backups])).code, 1);
-  assert.match((await cli.run(["backup", "restore", backups, "--data-dir", newDirectory()])).stderr, /with --id 2/);
+  for (const choice of [[], ["--id", "2"]]) {
+    const { stderr } = await cli.run(["backup", "restore", backups, ...choice, "--data-dir", newDirectory()]);
+    assert.match(stderr, /Backup 2 is incomplete.*Add --allow-incomplete/s);
+  }
 });
 
 test("a restored cluster keeps expired records and offsets until the hold is released", async (context) => {

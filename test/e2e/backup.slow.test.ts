@@ -244,7 +244,9 @@ test("a cluster without ACLs does not hand its users' credentials to everyone", 
   const { cluster, create } = await start(context, {});
   await cli.out("user", "create", "alice", "--password", "secret", "--bootstrap-server", cluster.bootstrapServers);
   const directory = newDirectory();
-  assert.match((await cli.run(create(directory))).stderr, /lacks the SCRAM users/);
+  await assertFails(create(directory), /lacks the SCRAM users.*--without-users/s);
+  await cli.out(...create(directory), "--without-users");
+  await assertFails(["backup", "restore", directory, "--data-dir", newDirectory()], /SCRAM users.*--allow-incomplete/s);
   assert.equal((await Backup.open(new DirectoryStore(directory))).image.scram.size, 0);
 });
 
@@ -314,7 +316,7 @@ test("--at takes the time that list prints, and a folder that loses its volume t
   const restoreAt = async (at: string) =>
     (await cli.run(["backup", "restore", directory, "--at", at, "--data-dir", newDirectory()])).stderr;
   assert.match(await restoreAt(time), /Restoring backup 1/);
-  assert.match(await restoreAt("2999-01-01"), /in the future/);
+  assert.match(await restoreAt("2999-01-01"), /in the future\.\nCheck its time zone/);
   const store = new DirectoryStore(directory);
   await store.list("objects");
   for (const name of readdirSync(directory)) rmSync(join(directory, name), { recursive: true });

@@ -53,6 +53,7 @@ test("a drained broker gets no new replicas, and leaves without losing a record"
   assert.equal((await fourth())?.replicas, 0);
   await cluster.broker(4).stop();
   await until("broker 4 is down", 30_000, async () => (await fourth())?.state === "down");
+  assert.match((await cli.run(words("broker balance"))).stderr, /Broker 4 does not respond.*\n.*Add --force/);
   assert.match(await out("broker unregister 4"), /^Unregistered broker 4/);
   assert.equal(await fourth(), undefined);
   assert.equal(await out("consume orders --from-beginning --max-messages 3"), `${VALUE}\n`.repeat(3));

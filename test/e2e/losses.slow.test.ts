@@ -42,8 +42,16 @@ test("electing an out-of-sync replica requires confirmation and does not prevent
     /^Nothing to elect: all partitions of late have their preferred leader\.$/m,
   );
   await cli.run(["produce", "late"], "both have this\n");
+  const third = 6 - first - second;
+  await cli.out("topic", "create", "split:2:1");
+  for (const lists of [[`0=${second},${first}`, `1=${first}`], [`1=${third},${first}`]])
+    await cli.out("topic", "reassign", "split", ...lists.flatMap((each) => ["--replicas", each]));
   await cli.out("fault", "kill", String(second));
   await until("the second replica is out of sync", 60_000, async () => (await partition()).isr.length === 1);
+  await until("the broker is fenced", 60_000, async () => /down/.test(await cli.out("broker", "list")));
+  assert.match((await cli.run(["topic", "elect", "split"])).stderr, /elected for split-0\.\nNothing was changed/);
+  assert.equal(await cli.out("topic", "elect", "split", "--force"), `Broker ${third} leads split-1.\n`);
+  await cli.out("topic", "delete", "split");
   await cli.run(["produce", "late"], "one has this\n");
   await cli.out("fault", "kill", String(first));
   await cli.out("fault", "restart", String(second));

@@ -111,19 +111,12 @@ test("`trace`, an export and a shift take a share group to be at its first unfin
   assert.match(await why(3), /^offset-beyond-log: The start offset, 1000, is beyond the end of the log, 4\./);
 });
 
-test("an export says that a share group has finished records behind an unfinished one", async () => {
+test("an export needs --force if a share group has finished records behind an unfinished one", async () => {
   const ann = await joinWorkers();
   await ann.fetch();
   await ann.acknowledge(0, [accept, release, accept, reject]);
-  const { stdout, stderr } = await cli.run([
-    "group",
-    "export",
-    "workers",
-    "--bootstrap-server",
-    cluster.bootstrapServers,
-  ]);
-  assert.equal(stdout, "jobs,0,1\n");
-  assert.match(stderr, /finished up to 2 records of jobs-0 from offset 1 on/);
+  await assertFails("group export workers", /finished up to 2 records of jobs-0 from offset 1 on.*--force/s);
+  assert.equal(await holdfast("group export workers --force"), "jobs,0,1\n");
 });
 
 test("`consume --share` releases the records that it cannot print, says so, and leaves its group", async () => {

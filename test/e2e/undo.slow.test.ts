@@ -136,10 +136,12 @@ for (const mistake of MISTAKES) {
       const live = mistake === "shortened" ? await consume(topic) : new Map<string, string>();
       cluster.brokers[MISTAKES.indexOf(mistake)].kill();
 
-      const flags = mistake === "recreated" ? ["--replace"] : [];
+      // The killed broker may have coordinated an aborted transaction, whose outcome is then unknown.
+      const flags = ["--accept-loss", ...(mistake === "recreated" ? ["--replace"] : [])];
       const result = await json<UndoResult & { id: string }>("undo", "restore", topic, ...flags);
       assert.deepEqual(result.groups, mistake === "shortened" ? [] : [`${topic}-readers`]);
-      assert.match(await out("undo", "restore", result.id), /has been restored already/);
+      assert.deepEqual(result.missing, []);
+      assert.match(await out("undo", "restore", result.id, "--accept-loss"), /has been restored already/);
       const found = new Map([...live, ...(await consume(result.topic))]);
       for (const [place, { key, value }] of load.committed)
         if (kind !== "compacted" || key !== "hot" || found.has(place)) assert.equal(found.get(place), value, place);

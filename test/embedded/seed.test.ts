@@ -66,6 +66,19 @@ test("seeded records survive a namespace's reset and a restore, but do not retur
   });
 });
 
+test("a seed says how an existing topic differs from it", async () => {
+  const topics = [{ name: "orders", partitions: 3, configs: { "retention.ms": "-1", "cleanup.policy": "delete" } }];
+  const seed = await readSeedFile("Seed file", fileWith({ topics }));
+  await withCluster({ topics: [{ name: "orders", partitions: 2 }] }, async (cluster) => {
+    const access = await RemoteAccess.open(cluster.bootstrapServers, awakeRuntime());
+    const accessControl = { createUser: () => assert.fail(), createAcl: () => assert.fail() };
+    const warnings: string[] = [];
+    const target = { access, accessControl, now: 0, timeoutMs: 30_000, warn: (text: string) => warnings.push(text) };
+    await applySeed(seed, target).finally(() => access.close());
+    assert.match(warnings.join("\n"), /^.*partitions: 2 instead of 3.*\n.*retention\.ms: \d+ instead of -1.*$/);
+  });
+});
+
 test("nodes that apply the same seed at once write each record once, in order", async () => {
   const records = Array.from({ length: 200 }, (_, index) => `record ${index}`);
   const topic = { name: "orders", configs: { "max.message.bytes": "300" } };

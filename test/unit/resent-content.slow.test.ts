@@ -109,7 +109,10 @@ scenario("the records of a recreated origin are not taken for those that failed"
     dlq.origin,
     ["a", "b"].map((key) => ({ key, value: "new", timestamp: 2000 })),
   );
-  assert.match((await dlq.resend()).problems[0].reason, /may be another one/);
+  const [other, unsure] = (await dlq.resend()).problems;
+  assert.match(other.reason, /the origin has another record at that offset/);
+  assert.match(unsure.reason, /may be another one/);
+  await dlq.resend({ records: [{ partition: 0, offset: 0 }], content: "dead-letter" });
   assert.deepEqual(await dlq.arrived(), ["new new old", ""]);
 });
 
@@ -355,7 +358,9 @@ scenario(
     const { undecided } = await dlq.resend({ filter: { where: ['headers.env == null || headers.env != "test"'] } });
     assert.match(undecided[0].reason, /lacks any headers that its record had/);
     assert.deepEqual(await dlq.arrived(), ["spring", ""]);
-    assert.match(reportLines(await dlq.resend(), false).join("\n"), /lack any headers .* these are lost/);
+    assert.match((await dlq.resend()).problems[0].reason, /lacks any headers .* --content dead-letter sends it/);
+    await dlq.resend({ content: "dead-letter" });
+    assert.deepEqual(await dlq.arrived(), ["spring share", ""]);
   },
 );
 

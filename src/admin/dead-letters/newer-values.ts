@@ -16,14 +16,13 @@ import type { Restored } from "./restorer.ts";
 type LastRecords = Map<number, ReadRecord>;
 
 /**
- * Returns why each record that would undo a change of its key is held back, and calls `warn` if it cannot check.
+ * Returns why each record that would undo a change of its key is held back, also if that cannot be checked.
  * Moves records with a hashed partition to the one that has their key, where later changes will replace them.
  */
 export async function checkKeys(
   admin: Admin,
   ports: RecordPorts,
   candidates: readonly Restored[],
-  warn: (text: string) => void,
 ): Promise<Map<Restored, string>> {
   const outdated = new Map<Restored, string>();
   const keyed = candidates.filter(({ record }) => record.key !== null);
@@ -43,8 +42,7 @@ export async function checkKeys(
       }
       const change = last === undefined ? "finding newer values of the key needs Read" : changeOf(each, last);
       if (change === null) continue;
-      if (isCompacted || last?.size) outdated.set(each, `${policy}, and ${change}. ${OVERWRITE_ADVICE}`);
-      else warn(`${policy}. If so, a resend may replace newer values.`);
+      outdated.set(each, `${policy}, and ${change}. ${OVERWRITE_ADVICE}`);
     }
   }
   return outdated;

@@ -162,6 +162,11 @@ class Resend {
       if (!this.isDue(letter)) return true;
       const result = await this.restore(detached(letter));
       if (typeof result === "string") this.countProblem(letter, result);
+      else if (result.content.unknownHeaders)
+        this.countProblem(
+          letter,
+          `${result.content.unknownHeaders.reason} --content dead-letter sends it without them.`,
+        );
       else {
         restored.push(result);
         bytes += Math.max(recordBytes(letter.record, 0, 0), recordBytes(result.record, 0, 0));
@@ -191,7 +196,7 @@ class Resend {
   private async outdatedAmong(records: readonly Restored[]): Promise<Map<Restored, string>> {
     const { overwrite, to } = this.options;
     const checked = records.filter(({ isHashed }) => isHashed || !overwrite);
-    const outdated = await checkKeys(this.admin, this.ports, checked, this.warn);
+    const outdated = await checkKeys(this.admin, this.ports, checked);
     for (const { topic, isHashed } of to === undefined ? checked : [])
       if (isHashed)
         this.warn(`No header names the partition of ${topic}, so the key chooses it, as in Kafka's Java producer.`);

@@ -20,6 +20,7 @@ export interface CreateOptions extends CommonOptions, SourceOptions {
   readonly keep?: number;
   readonly full?: boolean;
   readonly localOnly?: boolean;
+  readonly withoutUsers?: boolean;
 }
 
 export async function create(directory: string, options: CreateOptions): Promise<void> {
@@ -55,6 +56,12 @@ export async function create(directory: string, options: CreateOptions): Promise
       : "It may lack records and split transactions.";
     throw new Failure(incompleteText(manifest), `It replaces no other backup. ${advice}`);
   }
+  // The records are saved even so, because a refusal would protect nothing.
+  if (manifest.lacksUsers && !options.withoutUsers)
+    throw new Failure(
+      `Backup ${manifest.id} has no users.`,
+      "Run it as a super user, or accept that with --without-users.",
+    );
 }
 
 export async function list(directory: string, options: ReadOptions): Promise<void> {

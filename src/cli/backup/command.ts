@@ -55,7 +55,7 @@ export function define(): Command {
       .argParser(each(nonEmpty("--add-scram")))
       .default([]);
   const incompleteOption = (): Option =>
-    new Option("--allow-incomplete", "accept a moment that may lack records and split transactions");
+    new Option("--allow-incomplete", "accept a backup or moment that may lack records or users, or split transactions");
 
   addCommonOptions(
     subcommand(
@@ -77,6 +77,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
       )
       .addOption(brokersOption())
       .option("--full", "copy all records again")
+      .option("--without-users", "succeed although this user may not back up the SCRAM users")
       .option("--local-only", "leave out the records of tiered topics that are only in the remote store"),
   ).action(async (directory: string, options: CreateOptions) => (await actions()).create(directory, options));
 

@@ -10,6 +10,8 @@ import { counted, note } from "../output/output.ts";
 
 const MAX_NAMED_PARTITIONS = 10;
 
+type Gaps = Pick<Manifest, "lacksUsers" | "missing">;
+
 interface Summary extends Pick<Manifest, "id" | "takenAt" | "clusterId" | "lacksUsers"> {
   readonly topics: number;
   readonly bytes: number;
@@ -46,17 +48,21 @@ export function incompleteText(manifest: Manifest, round = 0): string {
 }
 
 /** Prints what the cluster had and a backup lacks. */
-export function warnOfGaps({ lacksUsers, missing = [] }: Pick<Manifest, "lacksUsers" | "missing">): void {
-  if (lacksUsers) {
-    note(
-      "The backup lacks the SCRAM users. A cluster that allows everyone by default gives them only to its super.users.",
-    );
-  }
-  if (missing.length === 0) return;
+export function warnOfGaps(manifest: Gaps): void {
+  for (const text of gapTexts(manifest)) note(text);
+}
+
+export function gapTexts({ lacksUsers, missing = [] }: Gaps): string[] {
+  const users = lacksUsers
+    ? [
+        "The backup lacks the SCRAM users. A cluster that allows everyone by default gives them only to its super.users.",
+      ]
+    : [];
+  if (missing.length === 0) return users;
   const named = missing.slice(0, MAX_NAMED_PARTITIONS).map((each) => `${nameOf(each)} (${offsetsText([each])})`);
   const more = missing.length > named.length ? ` and ${counted(missing.length - named.length, "more partition")}` : "";
   const total = counted(countOffsets(missing), "offset");
-  note(`The backup lacks ${total} from the remote store: ${named.join(", ")}${more}.`);
+  return [...users, `The backup lacks ${total} from the remote store: ${named.join(", ")}${more}.`];
 }
 
 /** Returns null if nothing was removed. */

@@ -4,14 +4,14 @@ import { type Choice, incompleteMoment } from "../../backup/rounds/choice.ts";
 import { momentText } from "../../backup/rounds/round.ts";
 import type { Timeline } from "../../backup/rounds/timeline.ts";
 import { formatDuration } from "../../console/units.ts";
-import { Failure } from "../../runtime/failure.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { wallMs } from "../../runtime/time/real-time.ts";
 import { withCommandPrefix } from "../invocation.ts";
 import { note, print, printJson } from "../output/output.ts";
 import { HOLD_SET } from "../retention/notices.ts";
 import { type ReadOptions, timelineOf, withChosen } from "./chosen.ts";
 import { otherNodesAdvice, otherNodesOptions, upCommand } from "./next-steps.ts";
-import { clusterSummary, describe, incompleteText, promotedText, summaryOf, warnOfGaps } from "./report.ts";
+import { clusterSummary, describe, gapTexts, incompleteText, promotedText, summaryOf, warnOfGaps } from "./report.ts";
 import { chooseTarget, type TargetOptions } from "./target.ts";
 
 /** Distance between --at and the moment that needs no mention, in ms. */
@@ -28,7 +28,8 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     options,
     "Restored",
     async (backup) => {
-      if (options.id === undefined && !options.allowIncomplete) requireComplete(timeline, backup);
+      requirePast(backup, options);
+      if (!options.allowIncomplete) requireComplete(timeline, backup, options);
       announce(timeline, backup, options);
       return [backup, await target.write(backup)] as const;
     },
@@ -59,32 +60,52 @@ export async function restore(directory: string, options: RestoreOptions): Promi
   warnOfGaps(manifest);
   if (manifest.flaw !== undefined)
     note(`${incompleteText(manifest, round)} It may lack records and split transactions.`);
-  for (const loss of manifest.losses ?? []) note(`This backup lacks ${loss.what}, which backup ${loss.id} had.`);
+  for (const text of lossTexts(manifest)) note(text);
   note(HOLD_SET);
 }
 
 /** Returns the options that select the same records, whatever is backed up later. */
-function sameChoice(manifest: Manifest, round: number, { topic = [] }: Choice): string[] {
-  const topics = topic.flatMap((name) => ["--topic", name]);
-  if (round === 0) return ["--id", String(manifest.id), ...topics];
-  const incomplete = flawOf(manifest) === null ? [] : ["--allow-incomplete"];
-  return ["--at", momentText(manifest.takenAt), ...incomplete, ...topics];
+function sameChoice(manifest: Manifest, round: number, options: RestoreOptions): string[] {
+  const isComplete = flawOf(manifest) === null && gapsOf(manifest, options).length === 0;
+  return [
+    ...(round === 0 ? ["--id", String(manifest.id)] : ["--at", momentText(manifest.takenAt)]),
+    ...(isComplete ? [] : ["--allow-incomplete"]),
+    ...(options.topic ?? []).flatMap((name) => ["--topic", name]),
+  ];
 }
 
 /** Says what is being restored, and how that may differ from what the user expects. */
 function announce({ head: { mark } }: Timeline, { manifest, round }: Backup, { at }: Choice): void {
   if (round > 0 || at !== undefined) note(`Restoring ${describe(manifest, round)}.`);
-  if (at !== undefined && at > wallMs())
-    note(`--at means ${momentText(at)}, which is in the future. Check its time zone.`);
-  else if (at !== undefined && at - manifest.takenAt > NEAR_MS)
+  if (at !== undefined && at - manifest.takenAt > NEAR_MS)
     note(`That is ${formatDuration(at - manifest.takenAt)} before --at, because there is no moment in between.`);
   if (mark !== null) note(`${promotedText(mark)} A restore makes another cluster, whose nodes cannot join that one.`);
 }
 
-function requireComplete(timeline: Timeline, { manifest, round }: Backup): void {
+/** A wrong time zone would otherwise restore the newest moment, with the mistake that --at should leave out. */
+function requirePast({ manifest }: Backup, { at }: Choice): void {
+  if (at === undefined || at <= wallMs() || at === manifest.takenAt) return;
+  throw new Failure(
+    `--at means ${momentText(at)}, which is in the future.`,
+    `Check its time zone. For the newest moment before it, give --at ${momentText(manifest.takenAt)}.`,
+    ExitCode.usage,
+  );
+}
+
+function requireComplete(timeline: Timeline, { manifest, round }: Backup, options: RestoreOptions): void {
   const flaw = flawOf(manifest);
-  if (flaw === null) return;
-  if (round > 0) throw incompleteMoment(timeline, manifest.takenAt, flaw);
-  const advice = `Restore it with --id ${manifest.id}, or choose an earlier one from \`holdfast backup list\`.`;
-  throw new Failure(incompleteText(manifest), advice);
+  if (flaw !== null && round > 0) throw incompleteMoment(timeline, manifest.takenAt, flaw);
+  const problems = [...(flaw === null ? [] : [incompleteText(manifest)]), ...gapsOf(manifest, options)];
+  if (problems.length === 0) return;
+  throw new Failure(problems.join("\n"), "Add --allow-incomplete, or choose another one from `holdfast backup list`.");
+}
+
+/** Returns a sentence for each thing that the cluster had, and that this restore would lack. */
+function gapsOf(manifest: Manifest, { addScram = [], topic = [] }: RestoreOptions): string[] {
+  const missing = (manifest.missing ?? []).filter((each) => topic.length === 0 || topic.includes(each.topic));
+  return [...gapTexts({ missing, lacksUsers: manifest.lacksUsers && addScram.length === 0 }), ...lossTexts(manifest)];
+}
+
+function lossTexts({ losses = [] }: Manifest): string[] {
+  return losses.map(({ what, id }) => `This backup lacks ${what}, which backup ${id} had.`);
 }

@@ -14,6 +14,7 @@ import { missingText } from "../../core/undo/missing.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { confirmPlan } from "../confirm.ts";
 import { withCommandPrefix } from "../invocation.ts";
+import { noteUnfinished } from "../missed-target.ts";
 import { setAsideText } from "../output/damage-text.ts";
 import { counted, note, print, printJson, table } from "../output/output.ts";
 import { type CommonOptions, withAdmin } from "../with-admin.ts";
@@ -66,17 +67,18 @@ export async function restore(target: string, options: RestoreCommandOptions): P
     const entry = choose(await listUndoable(admin), target, options.as ?? target);
     return { entry, result: await restoreKept(admin, entry, { ...options, name: options.as, onProgress: progress() }) };
   });
-  if (options.json) return printJson({ id: entry.id, ...result });
   const { topic, offsets, partitions, groups, undecidedTransactions, missing } = result;
+  // Only the copying finds such transactions, so the command cannot refuse beforehand.
+  if (undecidedTransactions > 0)
+    (options.acceptLoss ? note : noteUnfinished)(
+      `Transactions without a known outcome were restored as aborted (${counted(undecidedTransactions, "marker")}). With --accept-loss, that counts as success.`,
+    );
+  if (options.json) return printJson({ id: entry.id, ...result });
   if (entry.restoredAs === topic && !(options.replace && entry.cause !== "delete-topic"))
     return print(`${topic} has been restored already. To get another copy, choose a name with --as.`);
   print(`Restored ${topic}: ${counted(offsets, "offset")} in ${counted(partitions, "partition")}.`);
   if (missing.length > 0) note(`The restore is partial: ${missingText(missing)}.`);
   if (groups.length > 0) print(`Restored the positions of ${counted(groups.length, "group")}: ${groups.join(", ")}`);
-  if (undecidedTransactions > 0)
-    note(
-      `Transactions without a known outcome were restored as aborted (${counted(undecidedTransactions, "marker")}).`,
-    );
   if (entry.cause === "delete-topic") return;
   note(`${topic} has no retention limit, so delete it when you are done. ${entry.topic} is unchanged.`);
   if (entry.cause !== "delete-records")
@@ -116,8 +118,9 @@ export async function purge(target: string, options: PurgeOptions): Promise<void
       for (const id of (await purgeKept(admin, { topic, topicId })).missingBrokers) missing.add(id);
   });
   const missingBrokers = [...missing];
+  if (missingBrokers.length > 0) process.exitCode = ExitCode.failure;
   if (options.json) return printJson({ purged: entries.map(({ id }) => id), missingBrokers });
-  print("Purged.");
+  print(missingBrokers.length === 0 ? "Purged." : "Purged on the brokers that respond.");
   noteMissing({ missingBrokers }, "will erase the data on returning, unless it runs Apache Kafka");
 }
 

@@ -3,6 +3,7 @@ import type { ListedCopy } from "../../admin/undo-reports.ts";
 import { formatOffsets } from "../../console/units.ts";
 import { formatBytes } from "../../core/base/text.ts";
 import { nameOf } from "../../core/base/topic-partition.ts";
+import { ExitCode } from "../../runtime/failure.ts";
 import { confirmPlan } from "../confirm.ts";
 import { withCommandPrefix } from "../invocation.ts";
 import { indent, printable } from "../output/damage-text.ts";
@@ -17,6 +18,7 @@ export interface EraseOptions extends PurgeOptions {
 export async function list(topic: string | undefined, options: CommonOptions): Promise<void> {
   const found = await withAdmin(options, listRetained);
   const copies = found.copies.filter((copy) => topic === undefined || copy.topic === topic);
+  if (found.missingBrokers.length > 0) process.exitCode = ExitCode.failure;
   if (options.json) return printJson({ ...found, copies });
   for (const group of Map.groupBy(copies, ({ kind, reason }) => `${kind} ${reason}`).values())
     print(`${groupText(group)}\n${indent(commandsText(group[0]))}\n`);

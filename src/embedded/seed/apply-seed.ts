@@ -1,8 +1,10 @@
+import { DeniedFailure } from "../../admin/access/rights.ts";
 import type { Admin } from "../../admin/admin.ts";
 import { topicExists } from "../../admin/lookups.ts";
 import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
 import { OutOfOrderFailure, RecordSender } from "../../admin/records/record-sender.ts";
 import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import { topicDifferences } from "../../admin/topics/topic-differences.ts";
 import { partitionForKey } from "../../core/base/partitioner.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
@@ -45,8 +47,9 @@ export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
   if (schemas.length > 0) await registerSchemas(schemas, requireRegistry(access));
   for (const topic of topics) {
     // An existing topic need not be in sync, because other nodes may be down.
-    if (!(await client.retry((admin) => topicExists(admin, topic.name), timeoutMs)))
-      await client.createInSync(topic, true, timeoutMs);
+    if (await client.retry((admin) => topicExists(admin, topic.name), timeoutMs))
+      await client.retry((admin) => warnOfDifferences(admin, topic, warn), timeoutMs);
+    else await client.createInSync(topic, true, timeoutMs);
     if (topic.records.length > 0) await writeRecords(await access.admin(), topic, target);
   }
   for (const { name, configs } of groups) {
@@ -56,6 +59,17 @@ export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
   // ACLs come last, because they may take rights away from this client.
   for (const acl of acls) await client.retry(() => accessControl.createAcl(acl), timeoutMs);
   if (hasAccess) await client.retry((admin) => recordSeeded(admin, seed, warn), timeoutMs);
+}
+
+/** An operator may have changed the topic on purpose, which must not keep a node from starting. */
+async function warnOfDifferences(admin: Admin, topic: SeedTopic, warn: SeedTarget["warn"]): Promise<void> {
+  try {
+    for (const text of await topicDifferences(admin, topic, topic.configs))
+      warn(`${text} A seed does not change existing topics, but \`holdfast topic alter\` does.`);
+  } catch (error) {
+    if (!(error instanceof DeniedFailure)) throw error;
+    warn(`Topic ${topic.name} exists, and was not compared with the seed. ${error.message}`);
+  }
 }
 
 async function writeRecords(admin: Admin, topic: SeedTopic, { access, now, warn }: SeedTarget): Promise<void> {
