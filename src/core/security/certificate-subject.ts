@@ -27,14 +27,24 @@ const BMP_STRING = 0x1e;
  * malformed.
  */
 export function certificateSubject(certificate: Uint8Array): string {
-  const fields = decodeChildren(decodeChildren({ content: certificate })[0], 0);
+  return subjectParts(certificate)
+    .reverse()
+    .map((part) => part.join("+"))
+    .join(",");
+}
+
+/** Returns the parts of the subject in the certificate's order, each with its attributes such as `CN=shop`. */
+export function subjectParts(certificate: Uint8Array): string[][] {
+  const fields = certificateFields(certificate);
   // The subject follows the serial number, algorithm, issuer and validity. Old certificates omit
   // the version that precedes these fields.
   const subject = fields[fields[0].tag === VERSION_TAG ? 5 : 4];
-  return decodeDerValues(subject.content)
-    .reverse()
-    .map((part) => decodeDerValues(part.content).map(attributeText).join("+"))
-    .join(",");
+  return decodeDerValues(subject.content).map((part) => decodeDerValues(part.content).map(attributeText));
+}
+
+/** Returns the fields of a certificate's signed part. */
+export function certificateFields(certificate: Uint8Array): DerValue[] {
+  return decodeChildren(decodeChildren({ content: certificate })[0], 0);
 }
 
 function decodeChildren(value: Pick<DerValue, "content">, at?: number): DerValue[] {

@@ -13,7 +13,13 @@ export function acceptTls(server: Server, config: NodeConfig, tls: TlsContexts |
   const name = httpTlsListener(config);
   if (tls === undefined || name === undefined) return;
   const serveHttp = (server.listeners("connection")[0] as (socket: Socket) => void).bind(server);
-  const secured = process.getBuiltinModule("node:tls").createServer({ ...tls.server(name), ...own }, serveHttp);
+  const options = { ...tls.server(name), ...own };
+  // Node has closed other untrusted connections itself, but not those that violate name constraints.
+  const secured = process
+    .getBuiltinModule("node:tls")
+    .createServer(options, (socket) =>
+      options.rejectUnauthorized && !socket.authorized ? socket.destroy() : serveHttp(socket),
+    );
   tls.keepCurrent(name, secured);
   secured.on("tlsClientError", (_, socket) => socket.destroy());
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {

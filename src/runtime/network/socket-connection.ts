@@ -16,6 +16,7 @@ import type { NodeLoop } from "../time/loop.ts";
 import { AddressWatch } from "./address-watch.ts";
 import { writeDirectly } from "./direct-write.ts";
 import type { HostNames } from "./host-names.ts";
+import { serverProblem } from "./name-constraints.ts";
 import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buffers.ts";
 import { resetOnClose } from "./reset-on-close.ts";
 import { MIN_WRITE_BYTES, type TlsMemory } from "./tls-memory.ts";
@@ -190,6 +191,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask, PacedW
       this.deadline?.cancel();
       this.deadline = null;
       if (this.isEnding) return;
+      const problem = tls !== null && isIP(host) === 0 ? serverProblem(socket as TLSSocket, tls) : null;
+      if (problem !== null) return this.fail(new NetworkError("PERMITTED_VIOLATION", problem));
       this.onSocketOpened(socket);
       this.handler.onOpen();
     });

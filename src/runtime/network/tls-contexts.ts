@@ -1,3 +1,4 @@
+import { constants } from "node:crypto";
 import type { ConnectionOptions, SecureContext, SecureContextOptions, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { assert } from "../../core/base/assert.ts";
@@ -9,6 +10,7 @@ import { isListenerTlsStore } from "../../core/config/synonyms.ts";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.ts";
 import type { ListenerCertificate } from "../../core/ports/tls-stores.ts";
 import { listenerCertificates } from "./listener-certificates.ts";
+import { checkClient } from "./name-constraints.ts";
 import { nextStep, requireMutualTrust, requireSameNames } from "./store-replacement.ts";
 import { TlsSettingError } from "./tls-setting-error.ts";
 import { secureContextOptions } from "./tls-settings.ts";
@@ -81,6 +83,7 @@ export class TlsContexts implements TlsStores {
    */
   keepCurrent(name: string, server: Server): void {
     allowPartialChains(server, this.server(name));
+    server.prependListener("secureConnection", (socket) => checkClient(socket, this.server(name)));
     this.running.set(server, name);
     server.once("close", () => this.running.delete(server));
   }
@@ -232,6 +235,8 @@ function serverOptions(values: NamedValues, hasSasl: boolean): TlsOptions {
   }
   return {
     ...options,
+    // A resumed session lacks the client's authorities, whose name constraints must be checked.
+    secureOptions: (options.secureOptions ?? 0) | (requested === "none" ? 0 : constants.SSL_OP_NO_TICKET),
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     requestCert: requested !== "none",
     rejectUnauthorized: requested === "required",

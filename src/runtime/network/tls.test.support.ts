@@ -35,7 +35,7 @@ export function networkWith(tls: TlsContexts): NodeNetwork {
 }
 
 /** Connects with the client's settings and sends a string. Rejects if either side fails. */
-export function exchange(server: TlsContexts, client: TlsContexts): Promise<Outcome> {
+export function exchange(server: TlsContexts, client: TlsContexts, host = "127.0.0.1"): Promise<Outcome> {
   return new Promise((resolve, reject) => {
     const fail = (error: NetworkError | null): void => {
       listener.close();
@@ -48,7 +48,7 @@ export function exchange(server: TlsContexts, client: TlsContexts): Promise<Outc
       {
         onListening(port) {
           const connection: Connection = networkWith(client).connect(
-            "127.0.0.1",
+            host,
             port,
             { ...nothing, onOpen: () => connection.send([Buffer.from("hello")]), onData() {}, onClose: fail },
             "SSL",

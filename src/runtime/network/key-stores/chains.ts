@@ -25,7 +25,7 @@ export function asTrustAnchor(certificate: X509Certificate): string {
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${base64.replace(/.{1,64}/g, "$&\n")}-----END TRUSTED CERTIFICATE-----\n`;
 }
 
-function isIssuer(issuer: X509Certificate, subject: X509Certificate): boolean {
+export function isIssuer(issuer: X509Certificate, subject: X509Certificate): boolean {
   return subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
 }
 
