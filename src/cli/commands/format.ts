@@ -33,7 +33,7 @@ export function define(): Command {
     .option("-f, --feature <name=level>", "set the level of one feature; repeatable", each(assignment("--feature")), [])
     .option(
       "-S, --add-scram <mechanism=[…]>",
-      "add a user, as SCRAM-SHA-512=[name=USER,password=PASSWORD]; repeatable",
+      "add a user, as SCRAM-SHA-512=[name=USER,password=PASSWORD], or with passwordfile=FILE (- for standard input); repeatable",
       each(nonEmpty("--add-scram")),
       [],
     )

@@ -2,11 +2,15 @@
 import { exitOnClosedPipe } from "../output/closed-pipe.ts";
 import { forStream } from "../output/output.ts";
 import { describeError } from "../program.ts";
+import { hideSecretArguments } from "../secret-arguments.ts";
 import { runTool } from "./tools.ts";
 
 exitOnClosedPipe();
 
-const [name, ...words] = process.argv.slice(2);
+// Our own programs pass the arguments as JSON in this variable, because they may contain passwords.
+const passed = process.env.HOLDFAST_TOOL_ARGUMENTS;
+const [name, ...words]: string[] = passed === undefined ? process.argv.slice(2) : JSON.parse(passed);
+hideSecretArguments(name, words);
 runTool(name, words).catch(async (error: unknown) => {
   const { text, exitCode } = await describeError(error);
   process.stderr.write(forStream(process.stderr, text.replace(/^holdfast:/, `${name}:`)));

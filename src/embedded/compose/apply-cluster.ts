@@ -61,15 +61,18 @@ export async function applyCluster(
 function runTool(plan: ClusterPlan, words: readonly string[]): Promise<string | null> {
   const login = plan.ownLogin ?? (plan.security && javaSettings(plan.security));
   const args = [
-    fileURLToPath(new URL("lib/kafka-tools.js", DISTRIBUTION)),
     ...words,
     "--bootstrap-server",
     bootstrapServersOf(plan),
     ...(login ? ["--command-config", temporaryFile(formatProperties(login))] : []),
   ];
+  const env = { ...process.env, HOLDFAST_TOOL_ARGUMENTS: JSON.stringify(args) };
   return new Promise((resolve) =>
-    execFile(process.execPath, args, (error, _, stderr) =>
-      resolve(error && stderr.split("\n")[0].replace(`${words[0]}: `, "")),
+    execFile(
+      process.execPath,
+      [fileURLToPath(new URL("lib/kafka-tools.js", DISTRIBUTION))],
+      { env },
+      (error, _, stderr) => resolve(error && stderr.split("\n")[0].replace(`${words[0]}: `, "")),
     ),
   );
 }

@@ -1,4 +1,6 @@
 import { pbkdf2Sync, randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { decodeTextFile } from "../../core/config/file-text.ts";
 import type { ScramUser } from "../../core/config/security/image-variables.ts";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.ts";
 import {
@@ -8,12 +10,13 @@ import {
   SCRAM_MECHANISMS,
   type ScramMechanism,
 } from "../../core/protocol/sasl/scram-mechanisms.ts";
+import { readProblem } from "./config-files.ts";
 import { NodeSecrets } from "./secrets.ts";
 import { ExitCode, StartFailure } from "./start-failure.ts";
 
 const ARGUMENT_FORMAT = "MECHANISM=[name=USER,password=PASSWORD]";
 const ARGUMENT = /^\s*([^=\s]+)\s*=\s*\[(.*)\]\s*$/s;
-const KEYS = ["name", "password", "salt", "saltedpassword", "iterations"];
+const KEYS = ["name", "password", "passwordfile", "salt", "saltedpassword", "iterations"];
 const SALT_BYTES = 24;
 const KEY_BYTES = { sha256: 32, sha512: 64 };
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
@@ -60,7 +63,24 @@ function parseKeyValues(list: string, invalidArgument: FailureFactory): Readonly
     if (values.has(key)) throw invalidArgument(`${key} is given twice`);
     values.set(key, part.slice(equals + 1).replace(/^"([\s\S]*)"$/, "$1"));
   }
-  return values;
+  const path = values.get("passwordfile");
+  if (path === undefined) return values;
+  if (values.has("password")) throw invalidArgument("password and passwordfile cannot be combined");
+  return values.set("password", readPassword(path, invalidArgument));
+}
+
+/** Reads a file, or standard input for `-`, without its last line break. */
+function readPassword(path: string, invalidArgument: FailureFactory): string {
+  let password: string;
+  try {
+    password = decodeTextFile(readFileSync(path === "-" ? 0 : path)).replace(/\r?\n$/, "");
+  } catch (error) {
+    throw invalidArgument(
+      `passwordfile=${path}: ${error instanceof Error && "errno" in error ? readProblem(error) : "it is not valid UTF-8"}`,
+    );
+  }
+  if (password === "") throw invalidArgument(`passwordfile=${path}: it is empty`);
+  return password;
 }
 
 type Credential = Extract<MetadataRecord, { kind: "UserScramCredentialRecord" }>["value"];
