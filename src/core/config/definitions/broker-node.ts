@@ -375,7 +375,7 @@ export const brokerNode = [
     "holdfast.seeded.access",
     null,
     "low",
-    "Digests of the users and ACLs that seed files have created, so that none returns after its deletion. Seeds maintain this value.",
+    "Digests of the users, passwords and ACLs that seed files have applied, so that none returns after its removal. Seeds maintain this value, and reading it needs Alter on the cluster.",
     { updateMode: "cluster-wide" },
   ),
   text(
