@@ -200,7 +200,7 @@ async function keepTrying(attempt: () => Promise<unknown>): Promise<void> {
 
 async function open(name: string): Promise<Holdfast> {
   const cluster = clusters.get(name) as Holdfast;
-  await page.request.get(String(cluster.consoleUrl));
+  await page.goto(String(cluster.consoleUrl));
   await page.goto(new URL("/overview", cluster.consoleUrl).href);
   return cluster;
 }

@@ -98,7 +98,7 @@ export class Stage {
     const page = await context.newPage();
     watchPage(page, /status of (409|403)|ERR_/);
     const { url } = options.server ?? this.server;
-    if (url.includes("token=")) await context.request.get(url);
+    if (url.includes("token=")) await page.goto(url);
     await page.goto(`${new URL(url).origin}/${path}`);
     return page;
   }

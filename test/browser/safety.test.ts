@@ -151,8 +151,9 @@ test("access from other hosts requires the token in the printed URL", async () =
     const login = await send(open.url, url.pathname + url.search);
     assert.equal(login.status, 303);
     const cookie = String(login.headers["set-cookie"]).split(";")[0];
-    assert.equal((await send(open.url, "/api/status", { Cookie: cookie })).status, 200);
-    assert.equal((await send(open.url, "/api/status", { Cookie: "holdfast_token=wrong" })).status, 401);
+    const path = `/api/status?pageKey=${String(login.headers.location).split("#key=")[1]}`;
+    assert.equal((await send(open.url, path, { Cookie: cookie })).status, 200);
+    assert.equal((await send(open.url, path, { Cookie: `${cookie}wrong` })).status, 401);
   } finally {
     await open.close();
   }

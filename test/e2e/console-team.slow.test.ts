@@ -15,7 +15,7 @@ import type { SignInOptions } from "../../src/console/server/team/team-console.t
 import { READ_ONLY_POSTS, type Throughput } from "../../src/console/shapes.ts";
 import { Apis } from "../../src/core/protocol/apis.ts";
 import { until } from "../support/cluster.ts";
-import { PASSWORD, postSignIn, signIn, TeamCluster } from "../support/team-cluster.ts";
+import { browserHeaders, PASSWORD, postSignIn, signIn, TeamCluster } from "../support/team-cluster.ts";
 import { type Headers, HOUR_MS, openTeamConsole, readUntil } from "../support/team-console.ts";
 
 const SCHEMA = { type: "AVRO", schema: '{"type":"fixed","name":"secret","size":1}' };
@@ -259,16 +259,27 @@ test("only administrators borrow the console's login to a registry, and each clu
   assert.match(await text(ann, "/clusters/b/api/subjects?names=1"), /lacks Alter on the cluster/);
   await ask(admin, "/clusters/b/api/connectors/mail/act", { action: "pause" });
   assert.match(JSON.stringify(log.at(-1)), /"cluster":"b","user":"admin".*paused connector mail/);
-  assert.equal((await ask({ Cookie: admin.Cookie.replace("_b=", "_a=") }, "/clusters/a/api/topics")).status, 401);
+  assert.equal(
+    (await ask({ ...admin, Cookie: admin.Cookie.replace("_b=", "_a=") }, "/clusters/a/api/topics")).status,
+    401,
+  );
   assert.equal((await ask(admin, "/clusters/c/api/topics")).status, 404);
+});
+
+test("a session's cookie, which other ports get too, gives no data without that session's key", async (context) => {
+  const { url, ask, statuses } = await openConsole(context);
+  const [admin, eve] = [await signIn(url, "admin"), await signIn(url, "eve")];
+  assert.deepEqual(await statuses({ Cookie: admin.Cookie }, { ...eve, Cookie: admin.Cookie }, admin), [401, 401, 200]);
+  const { headers } = await ask({ Cookie: admin.Cookie }, "/api/events");
+  assert.match(String(headers.get("set-cookie")), /=; Max-Age=0/, "a page without its key must get to the sign-in");
 });
 
 test("a sign-in leads to no other site, shows names as text, and slows down after failures", async (context) => {
   const { url, skip } = await openConsole(context);
   for (const next of ["//example.com", "/\\example.com", "/\t/example.com", "https://example.com", "/a\r\nb"])
-    assert.equal(
-      (await postSignIn(url, "ann", PASSWORD, `?next=${encodeURIComponent(next)}`)).headers.get("location"),
-      "/overview",
+    assert.match(
+      String((await postSignIn(url, "ann", PASSWORD, `?next=${encodeURIComponent(next)}`)).headers.get("location")),
+      /^\/overview#key=[\w-]+$/,
     );
   for (const name of ['"><script>$`', "", "a\0b", "ann,r=x"])
     assert.match(await (await postSignIn(url, name)).text(), /^(?!.*<script).*name or password is wrong/s);
@@ -326,7 +337,6 @@ test("a session ends when the issuer refuses its refresh token, but not while th
   const { ask, skip, statuses } = await openConsole(context, [{}], {
     issuer: { url: issuer.url, clientId: "console" },
   });
-  const cookieOf = ({ headers }: Response): Headers => ({ Cookie: headers.getSetCookie().at(-1)?.split(";")[0] ?? "" });
   for (const [status, error, expected] of [
     [400, "invalid_grant", 401],
     [401, "invalid_grant", 401],
@@ -342,7 +352,7 @@ test("a session ends when the issuer refuses its refresh token, but not while th
     const start = await ask({}, "/sign-in/sso");
     const asked = new URL(start.headers.get("location") ?? "").searchParams;
     const callback = `/sign-in/callback?code=${asked.get("nonce")}&state=${asked.get("state")}`;
-    const session = cookieOf(await ask(cookieOf(start), callback));
+    const session = browserHeaders(await ask(browserHeaders(start), callback));
     assert.deepEqual(await statuses(session), [200]);
     await skip(40_000);
     assert.deepEqual(await statuses(session), [expected], `${status} ${error}`);

@@ -11,6 +11,7 @@ import { read } from "../house/source.ts";
 import { engine, until } from "../support/cluster.ts";
 import { CommandLine } from "../support/command-line.ts";
 import type { Running } from "../support/main-process.ts";
+import { browserHeaders } from "../support/team-cluster.ts";
 
 // Compares SECURITY.md with what `up --secure` and `console` open, and tries each entry without credentials.
 
@@ -180,15 +181,17 @@ test("the consoles lend their login only to callers with the token", { skip }, a
   const records = "/api/messages?topic=payroll&partition=0&from=oldest";
   const post = { method: "POST", headers: { "Content-Type": "application/json" }, body: "{}" };
   const logins = await Promise.all(consoles.map((url) => fetch(url, { redirect: "manual" })));
-  const cookies = logins.map(({ headers }) => String(headers.get("set-cookie")).split(";")[0]);
+  const browsers = logins.map(browserHeaders);
+  const Cookie = browsers.map((each) => each.Cookie).join("; ");
   for (const [index, url] of consoles.entries()) {
     for (const route of ["/", records, "/api/events", "/login?token=guess"])
       assert.equal((await fetch(new URL(route, url))).status, 401, route);
     for (const route of ["/api/users", "/api/acls", "/api/fault"])
       assert.equal((await fetch(new URL(route, url), post)).status, 401, route);
-    assert.equal((await fetch(new URL(records, url), { headers: { Cookie: cookies[1 - index] } })).status, 401);
+    for (const headers of [browsers[1 - index], { Cookie }])
+      assert.equal((await fetch(new URL(records, url), { headers })).status, 401);
     for (const headers of [
-      { Cookie: cookies.join("; ") },
+      { ...browsers[index], Cookie },
       { Authorization: `Bearer ${new URL(url).searchParams.get("token")}` },
     ] as Record<string, string>[])
       assert.match(await (await fetch(new URL(records, url), { headers })).text(), new RegExp(SECRET_RECORD));

@@ -5,6 +5,7 @@ import { Admin } from "../../src/admin/admin.ts";
 import type { ClientRuntime } from "../../src/admin/client/client-runtime.ts";
 import { runtimeFromFile } from "../../src/admin/client/client-security.ts";
 import type { EngineName } from "../../src/cluster/engine.ts";
+import { PAGE_KEY_FRAGMENT, PAGE_KEY_HEADER } from "../../src/console/page-key.ts";
 import type { Outcome } from "./main-process.ts";
 import { freePorts, holdfast, NodeGroup } from "./node-group.ts";
 
@@ -126,5 +127,11 @@ export function postSignIn(url: string, username: string, password = PASSWORD, q
 export async function signIn(url: string, username: string): Promise<Record<string, string>> {
   const response = await postSignIn(url, username);
   assert.equal(response.status, 303, /role="alert">([^<]*)/.exec(await response.text())?.[1]);
-  return { Cookie: response.headers.getSetCookie()[0].split(";")[0], "Content-Type": "application/json" };
+  return { ...browserHeaders(response), "Content-Type": "application/json" };
+}
+
+/** Returns the cookie and the key that a browser sends after this response. */
+export function browserHeaders({ headers }: Response): Record<string, string> {
+  const [, key = ""] = (headers.get("location") ?? "").split(PAGE_KEY_FRAGMENT);
+  return { Cookie: headers.getSetCookie().at(-1)?.split(";")[0] ?? "", [PAGE_KEY_HEADER]: key };
 }

@@ -121,10 +121,12 @@ export async function reportPorts(
   };
 }
 
+/** Every user of the machine can read a program's arguments, so the browser gets an address that works only once. */
 export async function openInBrowser(url: string): Promise<void> {
   const { spawn } = await import("node:child_process");
+  const { oneTimeUrl } = await import("../../console/server/token-secrets.ts");
   const opener = process.platform === "darwin" ? "open" : process.platform === "win32" ? "explorer" : "xdg-open";
-  const child = spawn(opener, [url], { detached: true, stdio: "ignore" });
+  const child = spawn(opener, [oneTimeUrl(url)], { detached: true, stdio: "ignore" });
   child.on("error", (error) => note(`Could not open the browser: ${messageOf(error)}. The console is at ${url}`));
   child.unref();
 }

@@ -55,22 +55,23 @@ export function accessOptions(): Option[] {
   ];
 }
 
-/** Throws a usage `Failure` if the options contradict each other. */
-export function consoleAccess(
-  options: AccessOptions,
-  { print, note }: Record<"print" | "note", (text: string) => void>,
-): ConsoleAccess {
+/** Throws a usage `Failure` if the options contradict each other, or would expose a secret. */
+export function consoleAccess(options: AccessOptions, { print }: { print(text: string): void }): ConsoleAccess {
   const { host, publicUrl, tlsCert: cert, tlsKey: key, signIn, sessionMinutes, maxSessions } = options;
   if ((cert === undefined) !== (key === undefined)) throw usage("--tls-cert and --tls-key need each other.");
   const tls = cert && key ? { cert, key } : undefined;
   const issuer = issuerOf(options);
+  if (!(publicUrl ? isProtected(publicUrl) : tls || isLoopback(host)))
+    throw new Failure(
+      `With ${publicUrl ? `--public-url ${publicUrl.origin}` : `--host ${host}`}, ${signIn ? "passwords and sessions" : "the console's token"} would cross the network without encryption.`,
+      "Use --tls-cert and --tls-key, or a TLS proxy and --public-url https://HOST. If only a tunnel or a container's published port leads here, name its end: --public-url http://localhost:PORT.",
+      ExitCode.usage,
+    );
   if (signIn === undefined) {
     if (sessionMinutes || maxSessions || options.forwardLogin)
       throw usage("--session-minutes, --max-sessions and --forward-login need --sign-in.");
     return { publicUrl, tls };
   }
-  if (!(publicUrl ? isProtected(publicUrl) : tls || isLoopback(host)))
-    note("Passwords and sessions are not encrypted. Use --tls-cert, or a TLS proxy and --public-url https://….");
   const limits = { sessionMs: (sessionMinutes ?? SESSION_MINUTES) * 60_000, maxSessions: maxSessions ?? MAX_SESSIONS };
   return {
     publicUrl,

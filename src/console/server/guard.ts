@@ -1,8 +1,13 @@
-import { createHash, timingSafeEqual } from "node:crypto";
-import type { MiddlewareHandler } from "hono";
+import { createHash } from "node:crypto";
+import type { Context, MiddlewareHandler } from "hono";
+import { getCookie, setCookie } from "hono/cookie";
+import { PAGE_KEY_FRAGMENT, PAGE_KEY_HEADER, PAGE_KEY_PARAMETER, PAGE_KEY_SEPARATOR } from "../page-key.ts";
+import { CLUSTERS_PATH } from "../shapes.ts";
+import { derivedSecret, isSameSecret, useTicket } from "./token-secrets.ts";
 
 export const SIGN_IN_PATH = "/sign-in";
 
+const DATA_PATH = new RegExp(`^(${CLUSTERS_PATH}/[^/]+)*/(api|scratch)(/|$)`);
 const CANONICAL_LOOPBACK_HOSTS = new Set(["localhost", "127.0.0.1", "[::1]"]);
 
 /**
@@ -93,18 +98,21 @@ export function guard({ host, token, publicUrl, isSecure }: GuardOptions): Middl
     if ((site === "cross-site" || site === "same-site") && !isNavigation)
       return refuse(403, "CROSS_SITE", "Requests from other sites are rejected.");
     if (token !== null) {
-      if (context.req.path === "/login" && matchesToken(context.req.query("token"), token)) {
-        // Cookies ignore the port, so each console of a host needs its own name.
-        const name = `holdfast_token_${/:(\d+)$/.exec(authority)?.[1] ?? ""}`;
-        context.header("Set-Cookie", `${name}=${token}; HttpOnly; SameSite=Lax; Path=/${isSecure ? "; Secure" : ""}`);
-        return context.redirect("/", 303);
+      // Cookies ignore the port, so each console of a host needs its own name.
+      const name = `holdfast_token_${/:(\d+)$/.exec(authority)?.[1] ?? ""}`;
+      const [cookie, key] = [derivedSecret(token, "cookie"), derivedSecret(token, "page key")];
+      const login: Partial<Record<string, string>> = context.req.path === "/login" ? context.req.query() : {};
+      const { token: offered, ticket = "" } = login;
+      if (isSameSecret(offered, token) || (ticket !== "" && useTicket(token, ticket))) {
+        setCookie(context, name, cookie, { httpOnly: true, sameSite: "Lax", path: "/", secure: isSecure === true });
+        return context.redirect(`/${PAGE_KEY_FRAGMENT}${key}`, 303);
       }
-      const offered = offeredTokens(context.req.header("authorization"), context.req.header("cookie"));
-      if (!offered.some((each) => matchesToken(each, token)))
+      const isBrowser = ticket === "" && isSameSecret(getCookie(context, name), cookie) && hasPageKey(context, key);
+      if (!isBrowser && !isSameSecret(/^Bearer (.*)/.exec(context.req.header("authorization") ?? "")?.[1], token))
         return refuse(
           401,
           "TOKEN_REQUIRED",
-          "A token is required: open the address that the console printed at startup.",
+          `${ticket === "" ? "A token is required" : "This link has expired or was already used"}: open the address that the console printed at startup.`,
         );
     }
     const needsJson = context.req.method === "POST" && context.req.path !== SIGN_IN_PATH;
@@ -120,13 +128,9 @@ export function guard({ host, token, publicUrl, isSecure }: GuardOptions): Middl
   };
 }
 
-function offeredTokens(authorization: string | undefined, cookie = ""): string[] {
-  if (authorization?.startsWith("Bearer ")) return [authorization.slice(7)];
-  return Array.from(cookie.matchAll(/(?:^|;\s*)holdfast_token(?:_\d*)?=([^;]+)/g), ([, token]) => token);
-}
-
-function matchesToken(text: string | undefined, token: string): boolean {
-  const a = Buffer.from(text ?? "");
-  const b = Buffer.from(token);
-  return a.length === b.length && timingSafeEqual(a, b);
+/** Returns whether the request has this key of the page's, or needs none because it only opens a page. */
+export function hasPageKey({ req }: Context, key: string): boolean {
+  if (!DATA_PATH.test(req.path)) return true;
+  const offered = req.header(PAGE_KEY_HEADER) ?? req.query(PAGE_KEY_PARAMETER) ?? "";
+  return offered.split(PAGE_KEY_SEPARATOR).some((each) => isSameSecret(each, key));
 }

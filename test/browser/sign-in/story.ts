@@ -132,16 +132,17 @@ export async function singleSignOnStory({ page, cluster, issuer, origin }: Team)
     cookies.map(({ secure, httpOnly }) => secure && httpOnly),
     [true],
   );
-  assert.doesNotMatch(await (await page.request.get("/api/topics")).text(), /payroll/);
+  const headers = { "Holdfast-Page-Key": String(await page.evaluate('localStorage["holdfast.page-keys"]')) };
+  assert.match(await (await page.request.get("/api/topics", { headers })).text(), /^(?!.*payroll).*orders/s);
   await until("the first token has expired", HANG_MS, async () => Date.now() > expiryMs);
   await cluster.run("produce orders plum-jam");
   await followLink();
   await page.getByText("plum-jam").first().waitFor();
   for (let poll = 0; poll < 2; poll++)
-    assert.match(await (await page.request.get("/api/status")).text(), /"hasController":true/);
+    assert.match(await (await page.request.get("/api/status", { headers })).text(), /"hasController":true/);
   await signOut(page, "ann");
   await page.context().addCookies(cookies);
-  assert.equal((await page.request.get("/api/topics")).status(), 401);
+  assert.equal((await page.request.get("/api/topics", { headers })).status(), 401);
   // The issuer asks for the password again, so its session has ended too.
   await signIn();
   await issuer.endSessions();

@@ -2,6 +2,7 @@
 {{- $selector := include "holdfast.selector" (list . "console") }}
 {{- $console := .Values.console }}
 {{- $oidc := $console.oidc | default dict }}
+{{- $hasTls := or $console.tlsSecret (hasPrefix "https://" (default "" $console.publicUrl)) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -22,7 +23,8 @@ spec:
           {{- include "holdfast.container" . | nindent 10 }}
           command: [holdfast, console]
           args:
-            - --host=0.0.0.0
+            # Without TLS, only `kubectl port-forward` reaches the console, so that no secret crosses the pods' network.
+            - --host={{ if $hasTls }}0.0.0.0{{ else }}127.0.0.1{{ end }}
             - --port=9081
             {{- if $console.readOnly }}
             - --read-only
@@ -52,7 +54,11 @@ spec:
           ports:
             - { name: http, containerPort: 9081 }
           readinessProbe:
+            {{- if $hasTls }}
             tcpSocket: { port: http }
+            {{- else }}
+            exec: { command: [bash, -c, ": < /dev/tcp/127.0.0.1/9081"] }
+            {{- end }}
           resources:
             {{- toYaml .Values.toolResources | nindent 12 }}
           volumeMounts:

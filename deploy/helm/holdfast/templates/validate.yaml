@@ -31,6 +31,9 @@
   {{- if and (.ingress).enabled (not (hasPrefix "https://" (default "" .publicUrl))) }}
     {{- fail "console.ingress needs a console.publicUrl that begins with https://." }}
   {{- end }}
+  {{- if and .enabled .publicUrl (not (regexMatch "^(https://|http://(localhost|127[.]0[.]0[.]1)(:|/|$))" .publicUrl)) }}
+    {{- fail (printf "With console.publicUrl=%s, passwords and tokens would not be encrypted. Use https://, or leave it out and use kubectl port-forward." .publicUrl) }}
+  {{- end }}
   {{- if has .signIn (list "sso" "both") }}
     {{- if not (and .publicUrl (.oidc).issuer (.oidc).clientId) }}
       {{- fail (printf "console.signIn=%s needs console.publicUrl, console.oidc.issuer and console.oidc.clientId." .signIn) }}

@@ -20,6 +20,6 @@ export function prefixOf(cluster: string): string {
 /** Returns the page to open after a sign-in. It is never on another site, and fits into a cookie. */
 export function pageAfterSignIn(wanted: string | undefined, cluster: string): string {
   const isLocal =
-    wanted !== undefined && /^\/\w[!-~]*$/.test(wanted) && encodeURIComponent(wanted).length <= MAX_PATH_CHARS;
+    wanted !== undefined && /^\/\w[!"$-~]*$/.test(wanted) && encodeURIComponent(wanted).length <= MAX_PATH_CHARS;
   return isLocal ? wanted : `${prefixOf(cluster)}/overview`;
 }

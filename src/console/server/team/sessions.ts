@@ -18,6 +18,8 @@ export interface SessionOptions {
 export interface Session {
   /** The secret in the browser's cookie. */
   readonly key: string;
+  /** The secret that its requests for data need as well (`page-key.ts`). */
+  readonly pageKey: string;
   readonly login: Login;
   readonly routes: PersonalRoutes;
   /** The browser's address at the sign-in. */
@@ -59,6 +61,7 @@ export class Sessions {
     });
     const session: Session = {
       key: randomBytes(32).toString("base64url"),
+      pageKey: randomBytes(16).toString("base64url"),
       login,
       routes,
       address,
@@ -112,7 +115,7 @@ export class Sessions {
     session.timer = this.cluster.target.runtime.later(CHECK_MS, () => this.check(session), false);
   }
 
-  /** Brokers keep serving the open connections of a deleted user, so the login is tried again. */
+  /** Brokers keep serving connections after a new password, and Apache Kafka after a deletion, so the login is tried again. */
   private async check(session: Session): Promise<void> {
     if (this.endIfExpired(session)) return;
     this.scheduleCheck(session);

@@ -5,10 +5,11 @@ import { bodyLimit } from "hono/body-limit";
 import { deleteCookie, getCookie, getSignedCookie, setCookie, setSignedCookie } from "hono/cookie";
 import type { CookieOptions } from "hono/utils/cookie";
 import { ExitCode, Failure } from "../../../runtime/failure.ts";
+import { PAGE_KEY_FRAGMENT } from "../../page-key.ts";
 import { addPages } from "../built-files.ts";
 import type { ClusterTarget } from "../cluster-pages.ts";
 import { ConsoleFeed } from "../feed/feed.ts";
-import { type GuardOptions, guard, SIGN_IN_PATH } from "../guard.ts";
+import { type GuardOptions, guard, hasPageKey, SIGN_IN_PATH } from "../guard.ts";
 import { HistoryRecorder } from "../history-recorder.ts";
 import { LoginThrottle } from "./login-throttle.ts";
 import { type Login, passwordLogin, signedOut } from "./logins.ts";
@@ -85,9 +86,13 @@ export class TeamConsole {
   private async serve(context: Context, next: Next): Promise<Response | undefined> {
     const { path, method, url } = context.req;
     const { cluster } = this.destinationOf(context);
-    const session = await this.sessionsOf(cluster).use(getCookie(context, this.sessionCookie(context, cluster)));
+    const cookie = this.sessionCookie(context, cluster);
+    const session = await this.sessionsOf(cluster).use(getCookie(context, cookie));
     const isApi = path.startsWith("/api/");
-    if (session === null) {
+    if (session === null || (isApi && !hasPageKey(context, session.pageKey))) {
+      // A page that has lost its key loads again, and must then get to the sign-in.
+      if (session !== null && context.req.header("sec-fetch-mode") !== "navigate")
+        deleteCookie(context, cookie, this.cookieOptions());
       const { message: error, code, advice } = signedOut();
       if (isApi) return context.json({ error, code, advice }, 401);
       const { pathname, search } = new URL(url);
@@ -189,9 +194,9 @@ export class TeamConsole {
   }
 
   private admit(context: Context, { cluster, next }: Destination, login: Login): Response {
-    const { key } = this.sessionsOf(cluster).open(login, this.addressOf(context));
+    const { key, pageKey } = this.sessionsOf(cluster).open(login, this.addressOf(context));
     setCookie(context, this.sessionCookie(context, cluster), key, this.cookieOptions());
-    return context.redirect(next, 303);
+    return context.redirect(next + PAGE_KEY_FRAGMENT + pageKey, 303);
   }
 
   private async signOut(context: Context, cluster: string, login: Login): Promise<Response> {

@@ -5,9 +5,9 @@ import { CHOSEN_FORMAT, type Decoded, type Message, type Shown } from "../../sha
 import { useAction } from "../ui/act";
 import { ApiError } from "../ui/api";
 import { backend } from "../ui/backend";
-import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { CopyButton } from "../ui/copy-button";
 import { dumpLines, type Lines, LongText, textLines } from "../ui/long-text";
+import { addressWithKey } from "../ui/page-keys";
 import { ErrorNote, formatBytes } from "../ui/parts";
 import { ColumnsContext } from "./columns";
 import { isBinary, toHex } from "./field-text";
@@ -68,7 +68,7 @@ export function RecordValue({ topic, record: { value, partition, offset } }: { t
           disabled={isIncomplete || (isText && shown.kind === "hint")}
           text={() => (isText ? shown.text : toHex(shown))}
         />
-        <a className="button" href={`${CLUSTER_PATH}/api/messages/value?${place}`} download>
+        <a className="button" href={addressWithKey(`/api/messages/value?${place}`)} download>
           Download
         </a>
       </div>

@@ -1,23 +1,24 @@
 import type { Backend } from "../../backend";
 import type { ConsoleEvent, Hello } from "../../event";
 import { CLUSTER_PATH } from "./chosen-cluster";
+import { addressWithKey, keyHeader } from "./page-keys";
 
 /** The backend that fetches data from the console's server, which also served this page. */
 const server: Backend = {
   isInPage: false,
   moments: null,
 
-  ask: (path) => fetch(CLUSTER_PATH + path),
+  ask: (path) => fetch(CLUSTER_PATH + path, { headers: keyHeader() }),
 
   command: (path, body) =>
     fetch(CLUSTER_PATH + path, {
       method: "POST",
-      headers: { "Content-Type": "application/json" },
+      headers: { "Content-Type": "application/json", ...keyHeader() },
       body: JSON.stringify(body),
     }),
 
   watch(path, { onHello, onEvent, onLost }) {
-    const stream = new EventSource(CLUSTER_PATH + path);
+    const stream = new EventSource(addressWithKey(path));
     stream.addEventListener("hello", (message) => onHello(JSON.parse(message.data as string) as Hello));
     stream.onmessage = (message) => onEvent(JSON.parse(message.data as string) as ConsoleEvent, false);
     // The browser does not reconnect if the server has rejected the stream.

@@ -2,6 +2,7 @@ import { createHashHistory, type RouterHistory } from "@tanstack/react-router";
 import { useSyncExternalStore } from "react";
 import { Pages, renderApp } from "../../../console/web/app";
 import { replaceBackend } from "../../../console/web/ui/backend";
+import { takePageKey } from "../../../console/web/ui/page-keys";
 import { restoreTheme } from "../../../console/web/ui/theme";
 import { type Link, LinkFailure, parseRelease, readLink } from "../../tab/link";
 import { SERVING_US } from "../../tab/protocol";
@@ -121,6 +122,7 @@ function registerServiceWorker(): void {
   });
 }
 
+takePageKey();
 restoreTheme();
 const { dataset } = document.documentElement;
 if (dataset.cluster === undefined) dataset.docs = new URL("docs/", SITE).href;
