@@ -125,6 +125,7 @@ async function mirror(shop: Shop, target: Deployment, isHoldfast: boolean): Prom
   const source = shop.deployment;
   const addressed = (text: string): string =>
     text
+      .replaceAll("admin.properties", target.environment.HOLDFAST_COMMAND_CONFIG)
       .replaceAll("kafka:9092", source.group.bootstrapServers)
       .replaceAll("holdfast:9092", target.group.bootstrapServers);
   const [start, compare] = blocksOf("MirrorMaker 2").map(addressed);
