@@ -246,7 +246,7 @@ test("Messages: the produce form and the command that it shows send identical re
   const form = page.getByRole("dialog", { name: "Produce" });
   const send = async (offset: number): Promise<void> => {
     await form.getByRole("button", { name: "Send", exact: true }).click();
-    await form.getByText(`Acknowledged at offset ${offset}.`).waitFor();
+    await form.getByText(`Acknowledged at offset ${offset} of partition 0.`).waitFor();
     await runShownCommand(stage, form, folder);
   };
   await form.getByLabel("Key (optional)").fill("k");

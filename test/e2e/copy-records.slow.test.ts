@@ -193,6 +193,11 @@ test("`recover export` leaves out aborted records, and reports a transaction who
     await send("ledger", 0, [{ key: null, value: Buffer.from(ending) }], ending);
   await withAdmin(cluster, (admin) => committedEnds(admin, [{ topic: "ledger", partition: 0 }]));
   await send("ledger", 0, [{ key: null, value: Buffer.from("open") }], "open");
+  await assertRefused(
+    "consume ledger --partition 0 --offset 2 --max-messages 1",
+    "",
+    /no committed record at offset 2/,
+  );
   const exporting = ["recover", "export", `${cluster.brokers[0].plan.dataDir}/ledger-0`];
   const { code, stdout, stderr } = await cli.run(exporting);
   assert.deepEqual([code, stdout], [5, "commit\n"]);

@@ -68,7 +68,8 @@ export class KeyPlacement {
   async place<R extends PlacedRecord>(records: readonly R[], partitions: number): Promise<readonly R[]> {
     const keyed = records.filter(needsPartition);
     if (keyed.length === 0) return records;
-    if (partitions === 1 && !this.options.mustDelete) return records;
+    const mustFindKey = this.options.mustDelete && keyed.some(({ value }) => value === null);
+    if (partitions === 1 && !mustFindKey) return records;
     const survey = await this.surveyOnce(partitions);
     const unclear = new Set(keyed.filter((record) => needsSearch(record, survey, partitions)));
     if (unclear.size > 0 && survey.isReadable) await this.search([...unclear], survey);

@@ -81,8 +81,8 @@ export interface ReadOptions {
    * recreated topic.
    */
   readonly metadataRefreshMs?: number;
-  /** Called when the reader passes offsets that the log does not contain. */
-  readonly onGap?: (partition: number, range: OffsetRange) => void;
+  /** Called when the reader passes offsets that the log does not contain. `isDeleted` means that it now starts later. */
+  readonly onGap?: (partition: number, range: OffsetRange, isDeleted?: boolean) => void;
   /** Called once if an open transaction keeps a reader with `follow` at one offset for a while. */
   readonly onHeldBack?: (partition: number, offset: number) => void;
   /** Called at the first of a series of storage errors, which the reader retries for a minute. */
@@ -224,7 +224,7 @@ export class RecordReader {
       else if (wanted === position.end || to !== undefined) position.offset = position.end;
       else position.offset = Math.min(wanted, await this.logBoundary(position, LATEST, "read_uncommitted"));
       if (from?.has(position.partition) && position.offset > wanted)
-        this.options.onGap?.(position.partition, { from: wanted, to: position.offset });
+        this.options.onGap?.(position.partition, { from: wanted, to: position.offset }, true);
     }
     // After a stop, the bounds of the logs are unknown, and a group must not commit offsets that derive from them.
     this.isOpen = this.options.stop?.() !== true;
@@ -259,8 +259,9 @@ export class RecordReader {
     return position.offset <= start ? start : Math.min(position.offset, await this.logBoundary(position, LATEST));
   }
 
-  private moveTo(position: ReadPosition, offset: number): void {
-    if (offset > position.offset) this.options.onGap?.(position.partition, { from: position.offset, to: offset });
+  private moveTo(position: ReadPosition, offset: number, isDeleted = false): void {
+    if (offset > position.offset)
+      this.options.onGap?.(position.partition, { from: position.offset, to: offset }, isDeleted);
     position.offset = offset;
   }
 
@@ -296,7 +297,8 @@ export class RecordReader {
     for (const each of fetched) {
       const position = positions.find((candidate) => candidate.partition === each.partition);
       if (position === undefined) continue;
-      if (each.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.moveTo(position, await this.nearestOffset(position));
+      if (each.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE)
+        this.moveTo(position, await this.nearestOffset(position), true);
       else if (each.errorCode === ErrorCode.CORRUPT_MESSAGE) {
         throw new DamagedBatchFailure({ topic: this.topic, partition: position.partition }, position.offset);
       } else if (each.errorCode !== ErrorCode.NONE && !isRetriable(each.errorCode)) {

@@ -174,7 +174,7 @@ async function run(topic: string, options: ConsumeOptions, command: Command): Pr
       const gaps = new GapNotes(admin, topic);
       const output: Output = {
         show,
-        onGap: (partition, range) => gaps.add(partition, range),
+        onGap: (...gap) => gaps.add(...gap),
         onHeldBack: (partition, offset) => note(openTransactionNote(topic, partition, offset)),
         prepare: decoder?.prepare,
       };
@@ -280,7 +280,19 @@ async function read(
     onStorageError: note,
     ...(offset === undefined ? {} : { from: new Map([[partitions[0], offset]]) }),
   });
-  await reader.read(show);
+  if (offset === undefined || options.maxMessages !== 1 || follow) return reader.read(show);
+  // The user wants the record at this offset, and could mistake a later one for it.
+  let isFound = false;
+  await reader.read((record) => {
+    isFound = record.offset === offset;
+    return isFound && show(record);
+  });
+  if (isFound) return;
+  const isCommitted = isolation === "read_committed";
+  throw new Failure(
+    `${topic}-${partitions[0]} has no ${isCommitted ? "committed " : ""}record at offset ${offset}.`,
+    `For the next record, add --follow.${isCommitted ? " For an aborted or open one, use --isolation read_uncommitted." : ""}`,
+  );
 }
 
 async function readMatches(

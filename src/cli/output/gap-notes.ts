@@ -10,22 +10,29 @@ export class GapNotes {
   private readonly topic: string;
   /** The topic's config is requested at the first gap, because most topics have no gaps. */
   private isCompacted: Promise<boolean> | null = null;
+  private hasReported = false;
 
   constructor(admin: Admin, topic: string) {
     this.admin = admin;
     this.topic = topic;
   }
 
-  add(partition: number, range: OffsetRange): void {
-    this.isCompacted ??= this.fetchIsCompacted();
-    void this.isCompacted.then((isCompacted) => {
-      if (!isCompacted) note(`Skipped ${offsetsText([range])} of ${this.topic}-${partition}: no longer in the log.`);
-    });
+  add(partition: number, range: OffsetRange, isDeleted = false): void {
+    const report = (): void => {
+      this.hasReported = true;
+      note(`Skipped ${offsetsText([range])} of ${this.topic}-${partition}: no longer in the log.`);
+    };
+    if (isDeleted) report();
+    else {
+      this.isCompacted ??= this.fetchIsCompacted();
+      void this.isCompacted.then((isCompacted) => isCompacted || report());
+    }
   }
 
   /** Waits until all gaps have been reported. Returns whether there were any. */
   async flush(): Promise<boolean> {
-    return (await this.isCompacted) === false;
+    await this.isCompacted;
+    return this.hasReported;
   }
 
   private async fetchIsCompacted(): Promise<boolean> {
