@@ -108,8 +108,8 @@ export async function reportPorts(
 ): Promise<() => Promise<void>> {
   guardian.removeFileWith(clusterId, path);
   try {
-    // The line of a secured cluster has its password.
-    await replaceFile(path, `${line}\n`, security ? 0o600 : 0o666);
+    // The line of a secured cluster has its password, which not even a group may read.
+    await replaceFile(path, `${line}\n`, security ? 0o600 : undefined);
   } catch (error) {
     throw new Failure(`--ports-file ${path} cannot be written: ${messageOf(error)}.`);
   }
