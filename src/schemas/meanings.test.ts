@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { jsonMeaningChanges } from "./json/json-meanings.ts";
+import { parseJsonSchema } from "./json/json-shapes.ts";
 import { changedMeanings } from "./warnings.ts";
 
 /** The old and the new form, and the end of the error at the level BACKWARD; null if the change is allowed. */
@@ -115,6 +117,7 @@ test("JSON Schema: another format, encoding, default or type of Kafka Connect is
   const nullable = (type: unknown) => ({ oneOf: [{ type: "null" }, type] });
   const event = (kind: string, scale: string) => ({ properties: { kind: { const: kind }, sum: money(scale) } });
   const defined = (f: unknown) => object({ items: { $ref: "#/definitions/f" } }, { definitions: { f } });
+  const conditional = (f: unknown) => JSON.parse(`{"if":{"required":["a"]},"then":${JSON.stringify(object(f))}}`);
   const count = (value: number) => ({ type: "integer", default: value });
   checkAll<unknown>("JSON", JSON.stringify, [
     [object(money("2")), object(nullable(money("4"))), /at f: decimal with scale 2 is read as .* 12.50 becomes 0.1250/],
@@ -136,6 +139,7 @@ test("JSON Schema: another format, encoding, default or type of Kafka Connect is
       null,
     ],
     [{ anyOf: [text("date"), text("uuid")] }, { anyOf: [text("uuid"), text("date")] }, null],
+    [conditional(text("date")), conditional(text("time")), /at f: format date is read as time/],
     [money("2"), nullable(money("2")), null],
     [text(), text("email"), null],
     [text("uri"), text("uri-reference"), null],
@@ -153,4 +157,20 @@ test("the level decides whose readers count", () => {
   assert.deepEqual(rejecting("AVRO", avro(decimal(9, 2)), avro(decimal(9, 4))), levels.slice(1));
   assert.deepEqual(rejecting("PROTOBUF", proto3("int32 a = 1;"), proto3("int64 a = 1;")), levels.slice(2));
   assert.deepEqual(rejecting("AVRO", avro("long"), avro(long("timestamp-millis"))), []);
+});
+
+test("large JSON Schemas with many alternatives or conditions are compared to their end", () => {
+  const times = <T>(length: number, item: (at: number) => T): T[] => Array.from({ length }, (_, at) => item(at));
+  const schema = (properties: number, format: string): string =>
+    JSON.stringify({
+      properties: {
+        ...Object.fromEntries(times(properties, (at) => [`p${at}`, { type: "string" }])),
+        code: { anyOf: times(10 * properties, (at) => ({ const: at })) },
+      },
+      allOf: times(200, (at) => JSON.parse(`{"if":{"required":["p${at}"]},"then":{"required":["code"]}}`)),
+      additionalProperties: { format },
+    });
+  assert.match(problems("JSON", schema(300, "date"), schema(301, "time")), /format date is read as time/);
+  const [older, newer] = [300, 301].map((each) => parseJsonSchema(schema(each, "date"), []));
+  assert.deepEqual([...jsonMeaningChanges(newer, older, true)], []);
 });

@@ -382,8 +382,10 @@ test("wrong passwords for the registry are an incident, but nothing that Holdfas
   );
 });
 
-test("a new password comes with a warning if a file keeps another one", async () => {
-  const { code, stderr } = await cluster.attempt("user create filed --password fresh");
+test("a new password needs --force if a file keeps another one", async () => {
+  const refused = await cluster.attempt("user create filed --password fresh");
+  assert.match(refused.stderr, /could still log in with PLAIN, with user_filed .*\nNothing was changed\. Add --force/);
+  const { code, stderr } = await cluster.attempt("user create filed --password fresh --force");
   assert.match(stderr, /filed also has a password for PLAIN.*user_filed in listener\.name\.clients\.plain/);
   assert.equal(code, 0);
 });

@@ -110,6 +110,17 @@ test("another scale of a decimal is incompatible, unless the subject's level is 
   assert.equal((await run("register", 2)).code, 0, "an earlier version can still be registered again");
 });
 
+test("an imported history may change a meaning, and can be continued", async () => {
+  const time = (unit: string, doc = "") => JSON.stringify({ type: "long", logicalType: `timestamp-${unit}`, doc });
+  const post = async (body: object) =>
+    (await askRegistry(ready.registryUrl, "POST /subjects/imported/versions", body)).status;
+  await askRegistry(ready.registryUrl, "PUT /mode/imported", { mode: "IMPORT" });
+  for (const [at, unit] of ["millis", "micros"].entries())
+    assert.equal(await post({ schema: time(unit), id: 5000 + at, version: 1 + at }), 200);
+  await askRegistry(ready.registryUrl, "PUT /mode/imported", { mode: "READWRITE" });
+  assert.deepEqual([await post({ schema: time("nanos") }), await post({ schema: time("micros", "new") })], [409, 200]);
+});
+
 test("consume fails if the registry denies a schema, but not for data that only may have a GUID", async (t) => {
   const other = `\x01${"x".repeat(20)}\n`;
   await cli.run(["produce", "denied"], `${other}\0\0\0\0x\x02\n`);

@@ -62,6 +62,12 @@ test("a column's name that is slow to match, and references that multiply, do no
   assert.throws(() => schemas.encode({ key: null, value: Buffer.from('{"deep":1}') }, "line 1"), TOO_SLOW);
 });
 
+test("a long value does not hang produce with a pattern that is fast for short ones", async (t) => {
+  const url = await registryWith(t, "JSON", { pattern: "^.*,.*,.*,.*;$" });
+  const { encode } = await recordSchemas({ urls: [url] }, { schema: CHOICE.subject });
+  assert.throws(() => encode({ key: null, value: Buffer.from(`"${",".repeat(5000)}"`) }, "line 1"), TOO_SLOW);
+});
+
 test("the console gives up on an Avro value whose omitted fields multiply", async (t) => {
   const url = await registryWith(t, "AVRO", { type: "array", items: avroRecord("Wide", 5000, "null") });
   await assert.rejects(encodeField("value", `[${"{},".repeat(40_000)}{}]`, CHOICE, new SchemaRegistry(url)), TOO_SLOW);

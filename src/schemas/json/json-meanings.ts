@@ -3,7 +3,7 @@ import { describeJson, type Json } from "../json-tree.ts";
 import { unlessInvalid } from "../limits.ts";
 import { changeOfMeaning, connectMeaning, connectNarrowing, type Meaning } from "../meanings.ts";
 import { applying, type SchemaNode, type Subschema } from "./json-nodes.ts";
-import { canonicalText, itemKeywords, type JsonSchemaFile } from "./json-shapes.ts";
+import { BOUNDS, canonicalText, itemKeywords, type JsonSchemaFile } from "./json-shapes.ts";
 
 /** The schemas that are declared for one value. Equal lists are the same object. */
 type Place = readonly Subschema[];
@@ -21,6 +21,8 @@ interface Variant {
   readonly signature: string;
 }
 
+/** Common keywords that neither give a value a meaning, nor contain schemas. */
+const PLAIN_KEYWORDS = new Set(["type", "description", "const", "enum", "pattern", ...Object.values(BOUNDS).flat()]);
 /** For each format, the formats that read all its values in the same way. */
 const WIDER_FORMATS = new Map<string, readonly string[]>(
   Object.entries({
@@ -74,15 +76,17 @@ class JsonMeanings extends Comparison<Place> {
   }
 
   protected *conflicts(reader: Place, writer: Place): Iterable<Conflict> {
+    if (reader.every(isPlain) && writer.every(isPlain)) return;
     const readers = this.variantsOf(reader);
     const bySignature = Map.groupBy(readers, ({ signature }) => signature);
     for (const [at, written] of this.variantsOf(writer).entries()) {
+      const reads = (read: Variant): boolean => this.variantConflicts(read, written).next().done === true;
+      // Most alternatives keep their position and their properties, which saves the search.
+      const same = readers.at(at);
+      if (same && mayRead(same, written) && sharedNames(same, written) === written.properties.size && reads(same))
+        continue;
       const candidates = bySignature.get(written.signature) ?? this.mostSimilar(readers, written);
-      // Most alternatives keep their position, so the search starts there.
-      const ordered = readers[at]?.signature === written.signature ? [readers[at], ...candidates] : candidates;
-      this.budget.spend(1 + ordered.length / 64);
-      const isKept = ordered.some((read) => this.variantConflicts(read, written).next().done);
-      if (!isKept && ordered.length > 0) yield* this.variantConflicts(ordered[0], written);
+      if (candidates.length > 0 && !candidates.some(reads)) return yield* this.variantConflicts(candidates[0], written);
     }
   }
 
@@ -112,13 +116,8 @@ class JsonMeanings extends Comparison<Place> {
   /** Returns the variants that may read the values of `written`, and share the most properties with it. */
   private mostSimilar(readers: readonly Variant[], written: Variant): Variant[] {
     this.budget.spend((readers.length * (1 + written.properties.size)) / 8);
-    const possible = readers.filter(
-      ({ types, tags }) =>
-        (types.length === 0 || written.types.length === 0 || types.some((each) => written.types.includes(each))) &&
-        written.tags.entries().every(([name, value]) => (tags.get(name) ?? value) === value),
-    );
-    const names = new Set(written.properties.keys());
-    const byShared = Map.groupBy(possible, ({ properties }) => names.intersection(properties).size);
+    const possible = readers.filter((each) => mayRead(each, written));
+    const byShared = Map.groupBy(possible, (each) => sharedNames(each, written));
     return byShared.get(Math.max(...byShared.keys())) ?? [];
   }
 
@@ -128,22 +127,40 @@ class JsonMeanings extends Comparison<Place> {
   }
 
   private variantsOf(place: Place): Variant[] {
-    const expand = (outer: readonly SchemaNode[], schemas: Place): Variant[] => {
+    const expand = (schemas: Place, inherited: readonly SchemaNode[], outer: readonly SchemaNode[]): Variant[] => {
       const own = applying(schemas, false).filter((node) => !outer.includes(node));
-      const nodes = [...own, ...outer];
-      this.budget.spend(nodes.length);
+      const [nodes, seen] = [inherited, outer].map((each) => [...own, ...each]);
+      this.budget.spend(1 + seen.length / 8);
       const choices = own.flatMap((node) => unlessInvalid(() => [...node.schemas("anyOf"), ...node.schemas("oneOf")]));
       const branches = own.flatMap((node) =>
         unlessInvalid(() => ["then", "else"].filter((key) => node.has(key)).map((key) => node.schema(key))),
       );
-      const inner = [...choices, ...branches].flatMap((each) => this.budget.descend(() => expand(nodes, [each])));
+      const expandAll = (all: Place, base: readonly SchemaNode[]): Variant[] =>
+        all.flatMap((each) => this.budget.descend(() => expand([each], base, seen)));
+      // A condition's branch only adds to the schemas around it, which are compared on their own.
+      const inner = [...expandAll(choices, nodes), ...expandAll(branches, [])];
       if (choices.length > 0) return inner;
       const variant = toVariant(nodes);
       this.budget.spend(variant.others.size + variant.properties.size / 4);
       return [variant, ...inner];
     };
-    return this.variants.getOrInsertComputed(place, () => expand([], place));
+    return this.variants.getOrInsertComputed(place, () => expand(place, [], []));
   }
+}
+
+function isPlain(schema: Subschema): boolean {
+  return typeof schema === "boolean" || PLAIN_KEYWORDS.isSupersetOf(schema.keywords);
+}
+
+function mayRead({ types, tags }: Variant, written: Variant): boolean {
+  return (
+    (types.length === 0 || written.types.length === 0 || types.some((each) => written.types.includes(each))) &&
+    written.tags.entries().every(([name, value]) => (tags.get(name) ?? value) === value)
+  );
+}
+
+function sharedNames(read: Variant, written: Variant): number {
+  return written.properties.keys().reduce((count, name) => count + Number(read.properties.has(name)), 0);
 }
 
 function toVariant(nodes: readonly SchemaNode[]): Variant {

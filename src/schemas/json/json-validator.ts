@@ -2,6 +2,7 @@ import { type OutputUnit, type SchemaObject, Validator } from "@cfworker/json-sc
 import { type Json, JsonNumber } from "../json-tree.ts";
 import { withTimeLimit } from "../time-limit.ts";
 import { EncodingError, throwTooSlow } from "../typed-value.ts";
+import { costDegree } from "./json-costs.ts";
 import { toEncodingError } from "./json-errors.ts";
 import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.ts";
 import { BOUNDS, boundsOf, itemKeywords } from "./json-shapes.ts";
@@ -13,8 +14,10 @@ const SCHEMA_KEYWORDS = [
   ...["not", "propertyNames", "additionalProperties", "unevaluatedProperties"],
   ...["contains", "unevaluatedItems"],
 ];
-/** Keywords with which even a short value can take very long. */
-const COSTLY_KEYWORDS = ["pattern", "patternProperties", "format", "uniqueItems", ...REFERENCE_KEYWORDS];
+/** Keywords besides those of `inPlaceSchemas` through which several schemas can apply to one value. */
+const OVERLAPPING_KEYWORDS = ["not", "patternProperties", "dependencies", "contains"];
+/** A value that takes at most this many steps gets no time limit, which costs twenty times as much as a usual check. */
+const CHEAP_STEPS = 1e8;
 /** Matches the library's error for a reference to a schema that it does not have. */
 const UNRESOLVED = /^Unresolved \$ref "([^"]*)"/;
 const HOST_LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
@@ -31,7 +34,9 @@ export class JsonValidator {
   /** Why the library has no schema at an address. That matters only to a value which reaches it. */
   private readonly problems = new Map<string, Error>();
   private count = 0;
-  private mayBeSlow = false;
+  private references = 0;
+  /** The highest `costDegree` of the converted schemas. */
+  private degree = 1;
 
   /**
    * Throws an `EncodingError` if the value does not match, reaches a part that cannot be checked, or takes too long for
@@ -45,7 +50,7 @@ export class JsonValidator {
   /** Returns whether the value matches; false also if that cannot be checked, for which `check` gives the reason. */
   accepts(schema: Subschema, value: unknown): boolean {
     try {
-      return this.errorsOf(schema, value, 0).length === 0;
+      return this.errorsOf(schema, value, String(value).length).length === 0;
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error;
       return false;
@@ -56,7 +61,7 @@ export class JsonValidator {
     const address = this.addressOf(() => schema);
     this.addPending();
     const validate = (): OutputUnit[] => this.errorsAt(address, value);
-    return this.mayBeSlow ? withTimeLimit(size, validate, throwTooSlow) : validate();
+    return Math.max(2, size) ** this.degree > CHEAP_STEPS ? withTimeLimit(size, validate, throwTooSlow) : validate();
   }
 
   private errorsAt(address: string, value: unknown): OutputUnit[] {
@@ -112,7 +117,7 @@ export class JsonValidator {
     // An empty `enum` lets the errors treat the schema `false` like any other list of values.
     if (typeof node === "boolean") return node ? {} : { enum: [] };
     if (node.dialectProblem !== undefined) throw new UnsupportedError(node.dialectProblem);
-    this.mayBeSlow ||= COSTLY_KEYWORDS.some((key) => node.has(key));
+    const earlierReferences = this.references;
     const schema: Record<string, unknown> = Object.fromEntries(boundsOf(node, NUMBER_KEYWORDS));
     for (const key of DATA_KEYWORDS) if (node.has(key)) schema[key] = plainValue(node.keywords.get(key) as Json);
     for (const key of SCHEMA_KEYWORDS) if (node.has(key)) schema[key] = this.convert(node.schema(key));
@@ -131,13 +136,19 @@ export class JsonValidator {
     // Only within `allOf` does the library hide from a schema's `unevaluated…` what its neighbours have evaluated.
     const allOf = [...this.inPlaceSchemas(node)];
     if (allOf.length > 0) schema.allOf = allOf;
+    // References that apply to the same value can double the time at each level.
+    const overlaps = allOf.length > 0 || OVERLAPPING_KEYWORDS.some((key) => node.has(key));
+    const multiplies = overlaps && this.references - earlierReferences > 1;
+    this.degree = multiplies ? Number.POSITIVE_INFINITY : Math.max(this.degree, costDegree(node));
     return schema as SchemaObject;
   }
 
   /** Yields a schema for each keyword that applies other schemas to the same value. */
   private *inPlaceSchemas(node: SchemaNode): Iterable<SchemaObject> {
-    for (const keyword of REFERENCE_KEYWORDS)
-      if (node.has(keyword)) yield { $ref: this.addressOf(() => node.target(keyword)) };
+    for (const keyword of REFERENCE_KEYWORDS.filter((each) => node.has(each))) {
+      this.references++;
+      yield { $ref: this.addressOf(() => node.target(keyword)) };
+    }
     yield* this.convertList(node, "allOf");
     for (const key of ["anyOf", "oneOf"]) if (node.has(key)) yield { [key]: this.convertList(node, key) };
     for (const [name, each] of node.namedSchemas("dependentSchemas"))
