@@ -9,15 +9,11 @@ import { REGISTRY_PROTOCOL } from "../core/config/security/registry-listener.ts"
 import { AclOperation, AclResource, CLUSTER_NAME } from "../core/metadata/acls.ts";
 import type { TokenRules, TokenValidator, TokenVerdict } from "../core/ports/index.ts";
 import { constantTimeEquals } from "../core/protocol/sasl/constant-time.ts";
-import {
-  deriveScramKeys,
-  findScramMechanism,
-  MIN_ITERATIONS,
-  type ScramMechanism,
-} from "../core/protocol/sasl/scram-mechanisms.ts";
+import { deriveScramKeys, findScramMechanism, type ScramMechanism } from "../core/protocol/sasl/scram-mechanisms.ts";
 import type { AuthorizedClient } from "../core/security/authorizer.ts";
 import { certificateSubject } from "../core/security/certificate-subject.ts";
 import { ANONYMOUS, type KafkaPrincipal, principalText, userPrincipal } from "../core/security/principal.ts";
+import { decoyChallenge } from "../core/security/scram-decoys.ts";
 import type { ServerScope } from "../core/server/front/scope.ts";
 import { ALL_RIGHTS, type Operation, type Rights } from "./api/call.ts";
 import { Code, RegistryError } from "./errors.ts";
@@ -32,7 +28,6 @@ const OPERATIONS: Readonly<Record<Operation, number>> = {
   Delete: AclOperation.delete,
   AlterConfigs: AclOperation.alterConfigs,
 };
-const UNKNOWN_USER = { salt: new Uint8Array(16), iterations: MIN_ITERATIONS, storedKey: new Uint8Array(0) };
 
 export interface Credentials {
   readonly host: string;
@@ -187,7 +182,10 @@ export class Logins {
     if (matches(digestOf(this.plainUsers.get(user) ?? ""))) return () => true;
     const stored = (at: number) => this.scope.image.scram.get(`${this.scram[at].id}:${user}`);
     // An unknown user takes as long as a known one.
-    const credentials = this.scram.map((_, at) => stored(at) ?? UNKNOWN_USER);
+    const credentials = this.scram.map((mechanism, at) => {
+      const decoy = decoyChallenge(this.scope.image, this.scope.ports, mechanism, user);
+      return stored(at) ?? { ...decoy, storedKey: new Uint8Array(0) };
+    });
     const remains = (at: number) => (): boolean => stored(at) === credentials[at];
     const verifiedAt = credentials.findIndex((each) => matches(this.verified.get(each)));
     if (verifiedAt >= 0) return remains(verifiedAt);

@@ -6,12 +6,12 @@ import { PrincipalMapping } from "../config/security/principal-mapping.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { Connection, Ports } from "../ports/index.ts";
 import type { TokenLogins } from "../protocol/sasl/scram-server.ts";
-import { textBytes } from "../protocol/text.ts";
 import type { Authentication } from "./authentication.ts";
 import { certificateSubject } from "./certificate-subject.ts";
 import { FixedAuthentication } from "./fixed-authentication.ts";
 import { ANONYMOUS, userPrincipal } from "./principal.ts";
 import { type OfferedMechanism, SaslAuthentication } from "./sasl-authentication.ts";
+import { decoyChallenge, deriveSaltKey } from "./scram-decoys.ts";
 import type { StartupLogin } from "./startup-login.ts";
 
 /** Authenticates the clients of one listener. */
@@ -30,7 +30,6 @@ interface UserSources {
   readonly startupLogin?: StartupLogin;
 }
 
-const SALT_KEY_BYTES = 16;
 const ANONYMOUS_AUTHENTICATION = new FixedAuthentication(ANONYMOUS);
 
 /** Creates a listener's authenticator from its configs, which must be valid. */
@@ -60,6 +59,7 @@ function offeredMechanisms(listener: string, ports: Ports, config: NodeConfig, u
     ports,
     findCredential: (mechanism, user) =>
       users.startupLogin?.find(listener, mechanism, user) ?? users.image.scram.get(`${mechanism.id}:${user}`) ?? null,
+    findDecoy: (mechanism, user) => decoyChallenge(users.image, ports, mechanism, user),
     tokens: users.tokenSecrets,
     saltKey: () => deriveSaltKey(users.image, ports),
   };
@@ -70,19 +70,4 @@ function offeredMechanisms(listener: string, ports: Ports, config: NodeConfig, u
     nodeUser: isBetweenNodes ? peerLogin(config, listener, settings.mechanism)?.options.get("username") : undefined,
     start: settings.mechanism.serverFactory(settings, host),
   }));
-}
-
-/**
- * Returns the secret from which the salts of unknown users are derived. Like real salts, these must
- * be the same on all brokers and after a restart, so the secret is the random id of the first
- * broker's log directory. Only clients that may list the users can read that id. A key derived from
- * a credential would let attackers test guesses of that credential's password.
- */
-function deriveSaltKey({ cluster }: MetadataImage, { random }: Pick<Ports, "random">): Uint8Array {
-  const first = cluster.brokers.get(Math.min(...cluster.brokers.keys()));
-  // Before metadata.version 3.7-IV2, brokers register without directories.
-  if (first !== undefined) return textBytes(first.directories[0] ?? first.incarnationId);
-  const key = new Uint8Array(SALT_KEY_BYTES);
-  random.fill(key);
-  return key;
 }

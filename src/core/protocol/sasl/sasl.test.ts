@@ -8,7 +8,7 @@ import type { SaslClient, SaslServer } from "./exchange.ts";
 import { PlainClient, PlainServer } from "./plain.ts";
 import { SaltedPasswords, ScramClient } from "./scram-client.ts";
 import { deriveClientKey, deriveScramKeys, SCRAM_MECHANISMS, type ScramMechanism } from "./scram-mechanisms.ts";
-import { type ScramCredential, ScramServer } from "./scram-server.ts";
+import { type FindDecoy, type ScramCredential, ScramServer } from "./scram-server.ts";
 
 const secrets = new NodeSecrets();
 const ports = { secrets, random: new SeededRandom(1) };
@@ -43,9 +43,14 @@ function exchange(client: SaslClient, server: SaslServer): Promise<string | null
   });
 }
 
+const decoy: FindDecoy = (_, user) => ({
+  salt: secrets.hash("sha256", Buffer.from(user)).subarray(0, 24),
+  iterations: 4096,
+});
+
 for (const mechanism of SCRAM_MECHANISMS) {
   const serverOf = (credential: ScramCredential): ScramServer =>
-    new ScramServer(mechanism, ports, (_, user) => (user === "al=i,ce" ? credential : null), SALT);
+    new ScramServer(mechanism, ports, (_, user) => (user === "al=i,ce" ? credential : null), decoy, SALT);
   const login = (username: string, password: string, server: SaslServer): Promise<string | null> =>
     exchange(new ScramClient(mechanism, ports, { username, password }, new SaltedPasswords(secrets)), server);
 
@@ -82,7 +87,7 @@ for (const mechanism of SCRAM_MECHANISMS) {
       return server.user;
     };
     assert.equal(loginWith(String), "al=i,ce");
-    const lenient = (known = credential) => new ScramServer(mechanism, ports, () => known, SALT, null, true);
+    const lenient = (known = credential) => new ScramServer(mechanism, ports, () => known, decoy, SALT, null, true);
     for (const change of [() => "abc", (nonce: string) => `x${nonce}`, (nonce: string) => `${nonce}x`]) {
       assert.throws(() => loginWith(change), /invalid credentials/);
       assert.throws(() => loginWith(change, lenient()), /invalid credentials/);

@@ -5,10 +5,16 @@ import { constantTimeEquals } from "./constant-time.ts";
 import { SaslFailure, type SaslServer, type StoredCredential } from "./exchange.ts";
 import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "./scram-mechanisms.ts";
 
-export interface ScramCredential extends ScramKeys {
+/** What a client gets before it has proved that it knows the password. */
+export interface ScramChallenge {
   readonly salt: Uint8Array;
   readonly iterations: number;
 }
+
+export interface ScramCredential extends ScramKeys, ScramChallenge {}
+
+/** Returns the challenge for a user who does not exist. */
+export type FindDecoy = (mechanism: ScramMechanism, user: string) => ScramChallenge;
 
 /** Returns a user's credential, or null if the user does not exist. */
 export type FindCredential = (mechanism: ScramMechanism, user: string) => ScramCredential | null;
@@ -47,7 +53,8 @@ export class ScramServer implements SaslServer {
   private readonly mechanism: ScramMechanism;
   private readonly ports: Pick<Ports, "secrets" | "random">;
   private readonly find: FindCredential;
-  /** Secret from which the salts for unknown users are derived. */
+  private readonly findDecoy: FindDecoy;
+  /** Secret from which the salts of delegation tokens and the keys of unknown users are derived. */
   private readonly saltKey: Uint8Array;
   private readonly tokens: TokenLogins | null;
   private readonly acceptsLegacyNonce: boolean;
@@ -62,6 +69,7 @@ export class ScramServer implements SaslServer {
     mechanism: ScramMechanism,
     ports: Pick<Ports, "secrets" | "random">,
     find: FindCredential,
+    findDecoy: FindDecoy,
     saltKey: Uint8Array,
     tokens: TokenLogins | null = null,
     acceptsLegacyNonce = false,
@@ -70,6 +78,7 @@ export class ScramServer implements SaslServer {
     this.mechanism = mechanism;
     this.ports = ports;
     this.find = find;
+    this.findDecoy = findDecoy;
     this.saltKey = saltKey;
     this.tokens = tokens;
   }
@@ -82,7 +91,7 @@ export class ScramServer implements SaslServer {
       return;
     }
     const tokenId = match[3];
-    this.tokens.deriveCredential(this.mechanism, tokenId, this.saltForUnknownUser(tokenId), (credential) => {
+    this.tokens.deriveCredential(this.mechanism, tokenId, this.saltOfToken(tokenId), (credential) => {
       this.credential = credential;
       done();
     });
@@ -112,10 +121,11 @@ export class ScramServer implements SaslServer {
       : { kind: "user", key: `${this.mechanism.id}:${user}` };
     this.clientNonce = clientNonce;
     this.nonce = `${clientNonce}${this.newNonce()}`;
-    // An unknown user gets a stable salt too, so that the response does not reveal which users
-    // exist.
-    const salt = this.credential?.salt ?? this.saltForUnknownUser(user);
-    const iterations = this.credential?.iterations ?? MIN_ITERATIONS;
+    // Neither the response nor its time may reveal which users exist.
+    const decoy = this.usesToken
+      ? { salt: this.saltOfToken(user), iterations: MIN_ITERATIONS }
+      : this.findDecoy(this.mechanism, user);
+    const { salt, iterations } = this.credential ?? decoy;
     const response = `r=${this.nonce},s=${toBase64(salt)},i=${iterations}`;
     this.firstMessages = `${bare},${response}`;
     return response;
@@ -160,9 +170,9 @@ export class ScramServer implements SaslServer {
     return toBase64(bytes);
   }
 
-  private saltForUnknownUser(user: string): Uint8Array {
-    // A real user has a different salt for each mechanism.
-    const name = textBytes(`${this.mechanism.name}:${user}`);
+  private saltOfToken(tokenId: string): Uint8Array {
+    // A decoy's salt must not be recognizable as that of a token with the same name.
+    const name = textBytes(`token ${this.mechanism.name}:${tokenId}`);
     return this.ports.secrets.hmac("sha256", this.saltKey, name).subarray(0, SALT_BYTES);
   }
 

@@ -1,6 +1,6 @@
 import type { Ports } from "../../../ports/index.ts";
 import type { SaslClient, SaslServer } from "../../../protocol/sasl/exchange.ts";
-import type { FindCredential, TokenLogins } from "../../../protocol/sasl/scram-server.ts";
+import type { FindCredential, FindDecoy, TokenLogins } from "../../../protocol/sasl/scram-server.ts";
 import type { NamedValues } from "../../listener-values.ts";
 import type { SettingProblem } from "../../problems.ts";
 import type { JaasModule } from "../jaas.ts";
@@ -43,8 +43,9 @@ export type LoginPorts = Pick<Ports, "clock" | "secrets" | "random" | "oauth">;
 export interface SaslHost {
   readonly ports: Ports;
   readonly findCredential: FindCredential;
+  readonly findDecoy: FindDecoy;
   /** The delegation tokens; null if they are disabled. */
   readonly tokens: TokenLogins | null;
-  /** Returns the secret from which the salts of unknown users are derived. */
+  /** Returns the secret from which the salts of delegation tokens are derived. */
   saltKey(): Uint8Array;
 }

@@ -34,7 +34,15 @@ export function scram(variant: ScramMechanism): SaslMechanism {
     serverFactory({ values }, host) {
       const acceptsLegacyNonce = values.boolean("holdfast.scram.legacy.nonce.enable");
       return () =>
-        new ScramServer(variant, host.ports, host.findCredential, host.saltKey(), host.tokens, acceptsLegacyNonce);
+        new ScramServer(
+          variant,
+          host.ports,
+          host.findCredential,
+          host.findDecoy,
+          host.saltKey(),
+          host.tokens,
+          acceptsLegacyNonce,
+        );
     },
     clientFactory(settings, ports) {
       const passwords = new SaltedPasswords(ports.secrets);
