@@ -95,6 +95,7 @@ install_tools() {
     { need runc runc && need /usr/lib/podman/netavark netavark && need /usr/lib/podman/aardvark-dns aardvark-dns &&
       need iptables iptables && need podman podman; } || echo "no podman: the image's tests will fail"
     python3 -m ensurepip --version > /dev/null 2>&1 || need ensurepip python3-venv || echo "no venv: the tests of the wheel will fail"
+    unpack_prometheus || echo "no Prometheus: the chart's monitor cannot be checked"
     install_helm || echo "no Helm: the chart's tests will fail"
   fi
 }

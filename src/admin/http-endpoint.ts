@@ -22,14 +22,14 @@ export function withLogin<A extends Address>(
   runtime: ClientRuntime | undefined,
   token?: string,
 ): A & HttpEndpoint {
-  const { userInfo, tls } = runtime?.httpLogin ?? {};
+  const { userInfo, tls, httpsTrust } = runtime?.httpLogin ?? {};
   if (token !== undefined) return { ...address, tls, authorization: async () => `Bearer ${token}` };
   if (!runtime?.hasCredentials) return address;
   const { currentToken } = runtime;
   const password = userInfo === undefined ? undefined : async () => basicAuthorization(userInfo);
   return {
     ...address,
-    tls: tls ?? (isLoopback(address.host) ? undefined : {}),
+    tls: tls ?? (isLoopback(address.host) ? undefined : (httpsTrust?.() ?? {})),
     authorization: currentToken === undefined ? password : async () => `Bearer ${await currentToken()}`,
   };
 }

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { parse } from "yaml";
 import { parseProperties } from "../../src/core/config/properties.ts";
 import { readSeedFile } from "../../src/embedded/seed/seed-file.ts";
-import { CHART, filesOf, folderWith, helm, type Manifests, outputOf, ROOT, render } from "./helm.ts";
+import { CHART, filesOf, folderWith, helm, type Manifests, outputOf, podOf, preparePod, ROOT, render } from "./helm.ts";
 
 const read = (...parts: string[]): string => readFileSync(join(...parts), "utf8");
 
@@ -35,28 +35,17 @@ const EVERY_OPTION = {
 };
 const [defaults, everything] = [render({}), render(EVERY_OPTION)];
 
-const podOf = (manifests: Manifests): Manifests => manifests["StatefulSet/a-holdfast"].spec.template;
-
 function property(manifests: Manifests, name: string): string | undefined {
   return parseProperties(filesOf(podOf(manifests), manifests)["server.properties"]).get(name)?.value;
 }
 
 /** Runs a pod's start script below `root`, with `format`, which checks the configuration, in place of `serve`. */
 function start(manifests: Manifests, id: number, password = "pa$$;'w"): SpawnSyncReturns<string> & { root: string } {
-  const root = folderWith({ "run/holdfast/ready": "" });
-  const moved = (text: string): string => text.replace(/\/(etc\/holdfast|run\/holdfast|var\/lib\/kafka)/g, `${root}$&`);
-  const files: Record<string, string> = {
+  const files = ["admin", "broker", "my-shop.eu"].map((user) => [`etc/holdfast/auth/${user}-password`, password]);
+  const { program, args, env, root } = preparePod(manifests, id, {
+    ...Object.fromEntries(files),
     "bin/holdfast": `#!/bin/bash\nenv\nexec node "${ROOT}bin/holdfast.js" format "\${@:3}"`,
-  };
-  for (const [name, text] of Object.entries(filesOf(podOf(manifests), manifests)))
-    files[`etc/holdfast/config/${name}`] = moved(text);
-  for (const user of ["admin", "broker", "my-shop.eu"]) files[`etc/holdfast/auth/${user}-password`] = password;
-  folderWith(files, root);
-  const [container] = podOf(manifests).spec.containers;
-  const env: NodeJS.ProcessEnv = { PATH: `${root}/bin:${process.env.PATH}`, HOME: root };
-  for (const { name, value = "from-a-secret" } of container.env) env[name] = moved(value);
-  Object.assign(env, { POD_NAME: `a-holdfast-${id}`, MEMORY_LIMIT_MB: "1024" });
-  const [program, ...args] = container.command.map(moved);
+  });
   return { ...spawnSync(program, args, { env, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] }), root };
 }
 

@@ -51,6 +51,31 @@ export function filesOf(pod: Manifests, manifests: Manifests): Record<string, st
   return files;
 }
 
+export const podOf = (manifests: Manifests): Manifests => manifests["StatefulSet/a-holdfast"].spec.template;
+
+/**
+ * Writes `files` and those of a broker's pod below a new folder, and returns the pod's command for that folder. `adapt`
+ * changes the pod's own files and variables.
+ */
+export function preparePod(
+  manifests: Manifests,
+  id: number,
+  files: Record<string, string>,
+  adapt = (text: string): string => text,
+): { program: string; args: string[]; env: NodeJS.ProcessEnv; root: string } {
+  const root = folderWith({ "run/holdfast/ready": "", ...files });
+  const moved = (text: string): string =>
+    adapt(text).replace(/\/(etc\/holdfast|run\/holdfast|var\/lib\/kafka)/g, `${root}$&`);
+  for (const [name, text] of Object.entries(filesOf(podOf(manifests), manifests)))
+    folderWith({ [`etc/holdfast/config/${name}`]: moved(text) }, root);
+  const [container] = podOf(manifests).spec.containers;
+  const env: NodeJS.ProcessEnv = { PATH: `${root}/bin:${process.env.PATH}`, HOME: root };
+  for (const { name, value = "from-a-secret" } of container.env) env[name] = moved(value);
+  Object.assign(env, { POD_NAME: `a-holdfast-${id}`, MEMORY_LIMIT_MB: "1024" });
+  const [program, ...args] = container.command.map(moved);
+  return { program, args, env, root };
+}
+
 /** Returns the objects of the release `a`. A second chart converts them to JSON. */
 export function render(values: object, chart = CHART): Manifests {
   const documents = outputOf(helm(["template", "a", chart], values)).split(/^---$/m);

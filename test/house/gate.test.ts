@@ -78,7 +78,7 @@ test("a stage installs the tools that its suites need, and not the large ones of
     for (const tool of needs) assert.ok(installed[stage].includes(packages[tool] ?? tool), `${name} needs ${tool}`);
   assert.deepEqual(
     ["prometheus", "postgresql", "chromium", "podman"].map((name) => stages.filter((s) => installed[s].includes(name))),
-    [["broker"], ["clients"], ["clients", "ship"], ["ship"]],
+    [["broker", "ship"], ["clients"], ["clients", "ship"], ["ship"]],
   );
 });
 

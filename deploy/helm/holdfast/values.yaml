@@ -33,7 +33,7 @@ auth:
   existingSecret: ""
 
 tls:
-  # Without TLS, records and PLAIN passwords cross the network unencrypted.
+  # Without TLS, records and PLAIN passwords cross the network unencrypted. With logins, port 9095 still has TLS.
   enabled: true
   # A Secret with tls.crt, tls.key and ca.crt. Default: NAME-tls is generated, with ca.crt also in the ConfigMap NAME-ca.
   existingSecret: ""
@@ -153,7 +153,7 @@ restore:
   url: ""
   existingClaim: ""
 
-# For the Prometheus Operator.
+# For the Prometheus Operator. With logins, the monitor sends the token in the generated Secret NAME-metrics.
 metrics:
   podMonitor: { enabled: false }
   prometheusRule: { enabled: false }

@@ -95,10 +95,14 @@ function oauthOptions(properties: ReadonlyMap<string, string>, files: ClientFile
     const [name, ...value] = pair.trim().split("=");
     if (name !== "") options.set(`extension_${name}`, value.join("="));
   }
+  return new Map([...options, ...httpsTrustStore(properties, files)]);
+}
+
+/** Returns Java's settings for the authorities that librdkafka's settings trust for HTTPS. */
+export function httpsTrustStore(properties: ReadonlyMap<string, string>, files: ClientFiles): Map<string, string> {
   const [location, pem] = ["https.ca.location", "https.ca.pem"].map((name) => properties.get(name)?.trim());
   const ofFolder = location && files.list(location) ? readPem("https.ca.location", location, files) : {};
   const certificates = pem || ("text" in ofFolder ? String(ofFolder.text) : "");
-  if (certificates) options.set("ssl.truststore.certificates", certificates);
-  else if (location && location !== "probe") options.set("ssl.truststore.location", location);
-  return options;
+  if (certificates) return new Map([["ssl.truststore.certificates", certificates]]);
+  return new Map(location && location !== "probe" ? [["ssl.truststore.location", location]] : []);
 }

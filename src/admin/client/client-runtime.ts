@@ -19,8 +19,13 @@ export interface ClientRuntime {
   readonly software?: string;
   /** Whether connections log in with a password or a certificate. */
   readonly hasCredentials?: boolean;
-  /** The same login and TLS options, for the cluster's own schema registry. */
-  readonly httpLogin?: { readonly userInfo: string | undefined; readonly tls: object | undefined };
+  /** The same login and TLS options, for the brokers' HTTP ports. */
+  readonly httpLogin?: {
+    readonly userInfo: string | undefined;
+    readonly tls: object | undefined;
+    /** Returns the TLS options for those ports if the brokers' listener has no TLS. */
+    readonly httpsTrust?: () => object;
+  };
   /**
    * Returns the current OAuth token; absent if connections log in otherwise. Throws a `Failure` if
    * the issuer provides none.

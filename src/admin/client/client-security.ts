@@ -25,7 +25,7 @@ import { NodeClock } from "../../runtime/time/clock.ts";
 import { NodeLoop } from "../../runtime/time/loop.ts";
 import { NodeTimers } from "../../runtime/time/timers.ts";
 import { type ClientProperties, invalidSetting, readClientProperties } from "./client-file.ts";
-import { inJavaForm } from "./client-properties.ts";
+import { httpsTrustStore, inJavaForm } from "./client-properties.ts";
 import type { ClientRuntime, ClientTimeouts, PersonalLogin } from "./client-runtime.ts";
 import { NotAcceptedFailure } from "./connection-advice.ts";
 import { THIS_PROCESS } from "./this-process.ts";
@@ -63,7 +63,8 @@ export function securedRuntime(
   clientId = TOOL_CLIENT_ID,
 ): ClientRuntime {
   const invalid = (text: string): Failure => invalidSetting(given, source, text);
-  const properties = inJavaForm(given, { ...PROCESS_FILES, list: listFolder }, invalid);
+  const files = { ...PROCESS_FILES, list: listFolder };
+  const properties = inJavaForm(given, files, invalid);
   const protocol = properties.get("security.protocol")?.trim().toUpperCase() ?? PROTOCOLS[0];
   const id = PROTOCOLS.indexOf(protocol);
   if (id < 0) throw invalid(`security.protocol=${firstWord(protocol)}: it must be one of ${PROTOCOLS.join(", ")}.`);
@@ -80,13 +81,15 @@ export function securedRuntime(
   const connectTimeoutMs = milliseconds("socket.connection.setup.timeout.ms");
   if (id === 0 && connectTimeoutMs === undefined) return { ...THIS_PROCESS, timeouts };
   const usesTls = protocol.endsWith("SSL");
-  let tls: TlsContexts | undefined;
-  try {
-    if (usesTls) tls = TlsContexts.ofClient(new ClientValues(properties));
-  } catch (error) {
-    if (error instanceof TlsSettingError) throw invalid(error.message);
-    throw error;
-  }
+  const contextsOf = (settings: ReadonlyMap<string, string>): TlsContexts => {
+    try {
+      return TlsContexts.ofClient(new ClientValues(settings));
+    } catch (error) {
+      if (error instanceof TlsSettingError) throw invalid(error.message);
+      throw error;
+    }
+  };
+  const tls = usesTls ? contextsOf(properties) : undefined;
   const login = protocol.startsWith("SASL") ? parseLogin(properties, invalid) : null;
   const clock = new NodeClock();
   const settings = { connectTimeoutMs: connectTimeoutMs ?? CONNECT_TIMEOUT_MS, backlog: BACKLOG, tls };
@@ -98,7 +101,8 @@ export function securedRuntime(
   const network = new LoginNetwork(inner, ports, security);
   const userInfo = login?.mechanism.loginOptions.map((name) => login.options.get(name)).join(":") || undefined;
   const tokens = login?.mechanism === OAUTHBEARER ? oauth.retriever(tokenSource(login) as TokenSource) : null;
-  const httpLogin = { userInfo, tls: tls?.client("client") };
+  const httpsTrust = (): object => contextsOf(httpsTrustStore(properties, files)).client("client");
+  const httpLogin = { userInfo, tls: tls?.client("client"), httpsTrust };
   const withLogin = (own: SaslSettings, person: PersonalLogin): ClientRuntime => ({
     ...THIS_PROCESS,
     network: new LoginNetwork(inner, ports, { ...security, ...personalSecurity(own, person) }),

@@ -25,7 +25,7 @@ export function ownRegistry(
     );
   });
   if (urls.length === 0) return undefined;
-  const { userInfo, tls } = runtime?.httpLogin ?? {};
+  const { userInfo, tls, httpsTrust } = runtime?.httpLogin ?? {};
   // A password is not sent without TLS if it would leave this machine, or if the brokers get it through TLS.
   const isSafe = urls.every(
     ({ protocol, hostname }) =>
@@ -34,7 +34,7 @@ export function ownRegistry(
   const logsIn = userInfo !== undefined && isSafe;
   return {
     urls,
-    tls,
+    tls: tls ?? (urls.some(({ protocol }) => protocol === "https:") ? httpsTrust?.() : undefined),
     takesClusterLogin: true,
     ...(isSafe && runtime?.currentToken ? { currentToken: runtime.currentToken } : {}),
     // A connection that is kept could lead to a broker that a test has killed or paused since.

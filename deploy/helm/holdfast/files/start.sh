@@ -24,6 +24,10 @@ if [ -e "$run/rack" ]; then
   KAFKA_BROKER_RACK=$(< "$run/rack")
   export KAFKA_BROKER_RACK
 fi
+if [ -e /etc/holdfast/metrics/token ]; then
+  KAFKA_HOLDFAST_METRICS_TOKEN=$(< /etc/holdfast/metrics/token)
+  export KAFKA_HOLDFAST_METRICS_TOKEN
+fi
 # A sandboxed pod may not see its control group.
 if ((MEMORY_LIMIT_MB >= 256)) && [[ $(< "$config/server.properties") != *holdfast.memory.limit.bytes=* ]]; then
   export KAFKA_HOLDFAST_MEMORY_LIMIT_BYTES=${KAFKA_HOLDFAST_MEMORY_LIMIT_BYTES-$((MEMORY_LIMIT_MB * 1048576))}

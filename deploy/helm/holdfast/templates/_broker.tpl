@@ -154,8 +154,9 @@ spec:
         - { name: config, mountPath: /etc/holdfast/config }
         {{- if .Values.auth.enabled }}
         - { name: auth, mountPath: /etc/holdfast/auth }
+        - { name: metrics-token, mountPath: /etc/holdfast/metrics }
         {{- end }}
-        {{- if .Values.tls.enabled }}
+        {{- if include "holdfast.hasCertificate" . }}
         - { name: tls, mountPath: /etc/holdfast/tls }
         {{- end }}
         {{- if include "holdfast.externalTlsSecret" . }}
@@ -189,8 +190,10 @@ spec:
     {{- if .Values.auth.enabled }}
     - name: auth
       secret: { secretName: {{ include "holdfast.authSecret" . | quote }} }
+    - name: metrics-token
+      secret: { secretName: {{ $name }}-metrics, optional: true }
     {{- end }}
-    {{- if .Values.tls.enabled }}
+    {{- if include "holdfast.hasCertificate" . }}
     - name: tls
       secret:
         secretName: {{ include "holdfast.tlsSecret" . | quote }}

@@ -68,6 +68,11 @@ labels:
 {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "holdfast.fullname" .)) }}
 {{- end }}
 
+{{/* With logins, the HTTP port needs a certificate even if the other ports have no TLS. */}}
+{{- define "holdfast.hasCertificate" -}}
+{{ if or .Values.tls.enabled .Values.auth.enabled }}true{{ end }}
+{{- end }}
+
 {{- define "holdfast.externalTlsSecret" -}}
 {{ if .Values.externalAccess.enabled }}{{ .Values.externalAccess.tlsSecret | default "" }}{{ end }}
 {{- end }}

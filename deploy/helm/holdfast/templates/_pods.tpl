@@ -47,7 +47,7 @@ Their sources are optional, because the hook also runs before they exist.
 {{- end }}
 {{- if .Values.schemaRegistry.enabled }}
 - name: HOLDFAST_REGISTRY_URL
-  value: {{ include "holdfast.addresses" (list . (print (.Values.tls.enabled | ternary "https" "http") "://HOST:9095")) }}
+  value: {{ include "holdfast.addresses" (list . (print (include "holdfast.hasCertificate" . | empty | ternary "http" "https") "://HOST:9095")) }}
 {{- end }}
 {{- end }}
 
@@ -59,7 +59,7 @@ Their sources are optional, because the hook also runs before they exist.
           name: {{ include "holdfast.fullname" . }}
           items: [{ key: client.properties, path: client.properties }]
           optional: true
-      {{- if .Values.tls.enabled }}
+      {{- if include "holdfast.hasCertificate" . }}
       - secret:
           name: {{ include "holdfast.tlsSecret" . | quote }}
           items: [{ key: ca.crt, path: ca.crt }]

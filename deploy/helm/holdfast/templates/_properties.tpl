@@ -5,7 +5,7 @@ controller.quorum.voters={{ include "holdfast.addresses" (list . "ID@HOST:9094")
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=INTERNAL
 listener.security.protocol.map=CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},CONTROLLER:{{ $protocol }},EXTERNAL:{{ $protocol }}
-http.listeners=:9095
+http.listeners={{ if and .Values.auth.enabled (not .Values.tls.enabled) }}https://{{ end }}:9095
 log.dirs=/var/lib/kafka/data/kafka
 holdfast.schema.registry={{ .Values.schemaRegistry.enabled }}
 {{- if .Values.schemaRegistry.enabled }}
@@ -17,6 +17,10 @@ config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigP
 {{- if .Values.tls.enabled }}
 ssl.keystore.location=/etc/holdfast/tls
 ssl.truststore.location=/etc/holdfast/tls/ca.crt
+{{- else if .Values.auth.enabled }}
+listener.name.client.ssl.keystore.location=/etc/holdfast/tls
+{{- end }}
+{{- if include "holdfast.hasCertificate" . }}
 ssl.allow.dn.changes=true
 ssl.allow.san.changes=true
 {{- end }}
@@ -77,7 +81,7 @@ rlmm.config.remote.log.metadata.topic.replication.factor: {{ $replicas }}
 
 {{- define "holdfast.serverProperties" -}}
 {{- $fixed := include "holdfast.fixedProperties" . -}}
-{{- $ofNode := list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "log.dir" -}}
+{{- $ofNode := list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "log.dir" "holdfast.metrics.token" -}}
 {{- $properties := include "holdfast.defaultProperties" . | fromYaml -}}
 {{- range $name, $value := .Values.config -}}
   {{- if or (has $name $ofNode) (contains (printf "\n%s=" $name) (print "\n" $fixed)) -}}
@@ -122,6 +126,8 @@ rlmm.config.remote.log.metadata.topic.replication.factor: {{ $replicas }}
 security.protocol={{ include "holdfast.protocol" . }}
 {{- if .Values.tls.enabled }}
 ssl.truststore.location=/etc/holdfast/config/ca.crt
+{{- else if .Values.auth.enabled }}
+https.ca.location=/etc/holdfast/config/ca.crt
 {{- end }}
 {{- if .Values.auth.enabled }}
 config.providers=env

@@ -12,10 +12,11 @@
 {{- $_ = include "holdfast.mode" . | set $release "mode" }}
 {{- $_ = include "holdfast.clusterId" . | set $release "clusterId" }}
 {{- $_ = include "holdfast.references" . | fromYamlArray | default list | set $release "references" }}
+{{- $_ = set $release "hasLogins" .Values.auth.enabled }}
 {{- if and .Values.auth.enabled (not .Values.auth.existingSecret) }}
   {{- $_ = include "holdfast.users" . | fromJsonArray | set $release "users" }}
 {{- end }}
-{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
+{{- if and (include "holdfast.hasCertificate" .) (not .Values.tls.existingSecret) }}
   {{- $service := printf "%s.%s" $name .Release.Namespace }}
   {{- $hosts := list $name $service (print $service ".svc") (print $service ".svc." .Values.clusterDomain) }}
   {{- $hosts = append $hosts (print "*." (include "holdfast.podDomain" .)) }}

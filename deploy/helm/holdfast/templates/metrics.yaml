@@ -14,6 +14,21 @@ spec:
   podMetricsEndpoints:
     - port: http
       interval: 15s
+      {{- if .Values.auth.enabled }}
+      {{- $name := include "holdfast.fullname" . }}
+      scheme: https
+      authorization:
+        credentials: { name: {{ $name }}-metrics, key: token }
+      tlsConfig:
+        # Prometheus connects to the pods' addresses, and all pods have the same certificate.
+        serverName: {{ $name }}-0.{{ include "holdfast.podDomain" . }}
+        ca:
+          {{- with .Values.tls.existingSecret }}
+          secret: { name: {{ quote . }}, key: ca.crt }
+          {{- else }}
+          configMap: { name: {{ $name }}-ca, key: ca.crt }
+          {{- end }}
+      {{- end }}
       relabelings:
         - { action: replace, targetLabel: job, replacement: {{ quote $metrics.job }} }
         # A pod's address changes when it is replaced.

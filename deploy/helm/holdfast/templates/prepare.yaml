@@ -28,8 +28,11 @@ rules:
   {{- range $release.references }}
   - { apiGroups: [""], resources: [{{ lower .kind }}s], resourceNames: [{{ quote .name }}], verbs: [get] }
   {{- end }}
-  {{- if or $release.users $release.hosts }}
-  - { apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-auth, {{ $name }}-tls], verbs: [get, update] }
+  {{- if or $release.hasLogins $release.hosts }}
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ $name }}-auth, {{ $name }}-metrics, {{ $name }}-tls]
+    verbs: [get, update]
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ca], verbs: [get, update] }
   - { apiGroups: [""], resources: [secrets, configmaps], verbs: [create] }
   {{- end }}

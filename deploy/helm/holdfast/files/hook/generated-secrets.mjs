@@ -8,8 +8,10 @@ import { entriesOf, pathOf, release } from "./release.mjs";
 
 /** @type {() => Promise<void>} */
 export async function completeSecrets() {
-  const { name, users, hosts } = release;
-  if (users) await complete("Secret", `${name}-auth`, (present) => missingPasswords(present, users));
+  const { name, hasLogins, users, hosts } = release;
+  const passwords = users?.map((user) => `${user}-password`);
+  if (passwords) await complete("Secret", `${name}-auth`, (present) => missingSecrets(present, passwords));
+  if (hasLogins) await complete("Secret", `${name}-metrics`, (present) => missingSecrets(present, ["token"]));
   if (!hosts) return;
   const { "ca.crt": authority } = await complete("Secret", `${name}-tls`, (has) => missingCertificates(has, hosts));
   await complete("ConfigMap", `${name}-ca`, (has) => (has["ca.crt"] === authority ? null : { "ca.crt": authority }));
@@ -31,8 +33,8 @@ async function complete(kind, name, generate) {
   return entries;
 }
 
-/** @type {(present: Entries, users: string[]) => Entries} */
-function missingPasswords(present, users) {
-  const keys = users.map((user) => `${user}-password`).filter((key) => !(key in present));
-  return Object.fromEntries(keys.map((key) => [key, randomBytes(24).toString("hex")]));
+/** @type {(present: Entries, keys: string[]) => Entries} */
+function missingSecrets(present, keys) {
+  const missing = keys.filter((key) => !(key in present));
+  return Object.fromEntries(missing.map((key) => [key, randomBytes(24).toString("hex")]));
 }

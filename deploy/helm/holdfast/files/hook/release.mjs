@@ -26,6 +26,7 @@ import { request } from "./kubernetes.mjs";
  * @property {number} replicationFactor The default for topics; 0 if it is not known.
  * @property {Reference[]} references
  * @property {string[]} skipChecks
+ * @property {boolean} hasLogins
  * @property {string[]} [users] The users of the generated passwords.
  * @property {string[]} [hosts] The names of the generated certificate.
  */
