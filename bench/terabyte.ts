@@ -114,7 +114,8 @@ function measure(model: Model, count: number): Promise<Usage> {
         for (const partition of partitions) await read(link, topicId, partition, offset + 5000);
       }
     });
-    const metrics = await (await fetch(`http://${cluster.plan.host}:${plan.httpPort}/metrics`)).text();
+    const headers = { Authorization: `Bearer ${cluster.httpToken}` };
+    const metrics = await (await fetch(`http://${cluster.plan.host}:${plan.httpPort}/metrics`, { headers })).text();
     const descriptors = fs.readdirSync(`/proc/${pid}/fd`).length;
     return {
       peakMegabytes: residentMegabytes(pid as number, "VmHWM"),

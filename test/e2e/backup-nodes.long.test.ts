@@ -15,6 +15,7 @@ import {
 import { formatProperties } from "../../src/core/config/properties.ts";
 import { until } from "../support/cluster.ts";
 import { CommandLine } from "../support/command-line.ts";
+import { METRICS_LOGIN, metricsAt } from "../support/http-port.ts";
 import { freePorts, NodeGroup } from "../support/node-group.ts";
 
 // Backs up three `serve` nodes with TLS, logins and ACLs while kafkajs runs transactions. The backup
@@ -35,6 +36,7 @@ async function makeNodes(context: TestContext, isDynamic: boolean) {
       "process.roles": "broker,controller",
       listeners: `CLIENTS://127.0.0.1:${brokers[at]},CONTROLLER://127.0.0.1:${controllers[at]}`,
       "http.listeners": `http://127.0.0.1:${http[at]}`,
+      ...METRICS_LOGIN,
       "listener.security.protocol.map": "CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL",
       "inter.broker.listener.name": "CLIENTS",
       "controller.listener.names": "CONTROLLER",
@@ -159,7 +161,7 @@ test("an exactly-once application resumes on restored nodes, with the same users
   assert.deepEqual(output.trim().split("\n").sort(), [...INPUTS, ...INPUTS, ...INPUTS].sort());
   assert.match(await restored.run("config describe topic/output"), /123456789/);
   for (const port of restored.http) {
-    const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+    const metrics = await metricsAt(port);
     assert.doesNotMatch(metrics, /^\w+(uncleanleaderelections|logs_damaged|holes_found)_total\S* [1-9]/m);
   }
 });

@@ -1,5 +1,16 @@
+import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { type HttpEndpoint, sendRequest } from "../../src/admin/http-endpoint.ts";
+
+/** The config with which `metricsAt` can read a secured node's metrics. */
+export const METRICS_LOGIN = { "holdfast.metrics.token": "the-token-of-the-tests" };
+
+export async function metricsAt(port: number): Promise<string> {
+  const endpoint = withHeader({ host: "127.0.0.1", port }, `Bearer ${METRICS_LOGIN["holdfast.metrics.token"]}`);
+  const { status, body } = await askPort(endpoint, "/metrics");
+  assert.equal(status, 200, body);
+  return body;
+}
 
 export interface HttpAnswer {
   readonly status: number;

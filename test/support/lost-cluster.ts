@@ -14,6 +14,7 @@ import {
 import { formatProperties } from "../../src/core/config/properties.ts";
 import { until } from "./cluster.ts";
 import type { CommandLine } from "./command-line.ts";
+import { METRICS_LOGIN, metricsAt } from "./http-port.ts";
 import { freePorts, NodeGroup } from "./node-group.ts";
 import { askRegistry, ORDER_SCHEMA, registerSchema } from "./registry-requests.ts";
 import { EAGER_TIERS, LIMIT_MS } from "./tiered-storage.ts";
@@ -29,7 +30,7 @@ export async function untilSaved(httpPorts: readonly number[]): Promise<void> {
     const sinceMs = performance.now();
     await until("the state is uploaded", LIMIT_MS, async () => {
       const elapsedMs = performance.now() - sinceMs;
-      const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+      const metrics = await metricsAt(port);
       return Number(/^holdfast_remote_state_age_seconds\S* (\S+)/m.exec(metrics)?.[1]) * 1000 < elapsedMs;
     });
   }
@@ -67,6 +68,7 @@ export async function loseAndRecover(
         "process.roles": "broker,controller",
         listeners: `CLIENTS://127.0.0.1:${brokers[at]},CONTROLLER://127.0.0.1:${controllers[at]}`,
         "http.listeners": `http://127.0.0.1:${http[at]}`,
+        ...METRICS_LOGIN,
         "listener.security.protocol.map": "CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL",
         "inter.broker.listener.name": "CLIENTS",
         "controller.listener.names": "CONTROLLER",
@@ -219,7 +221,7 @@ export async function loseAndRecover(
   );
   await untilUploaded("orders", 13);
   for (const port of http) {
-    const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+    const metrics = await metricsAt(port);
     assert.doesNotMatch(
       metrics,
       /^\w+(uncleanleaderelections|logs_damaged|holes_found|remote_read_errors)_total\S* [1-9]/m,

@@ -8,6 +8,7 @@ import com.yammer.metrics.core.Metric;
 import com.yammer.metrics.core.MetricName;
 import com.yammer.metrics.core.MetricsRegistry;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -69,10 +70,16 @@ public record NodeMetrics(Node node) {
     return read().get(sample);
   }
 
+  private static InputStream open(String url) throws IOException {
+    var connection = URI.create(url).toURL().openConnection();
+    connection.setRequestProperty("Authorization", "Bearer " + NodeProperties.METRICS_TOKEN);
+    return connection.getInputStream();
+  }
+
   private Map<String, Double> read() {
     String address = node.properties.get().getProperty(NodeProperties.HTTP);
     if (address == null) throw new NeedsJava("JMX metrics");
-    try (var in = URI.create(address + "/metrics").toURL().openStream()) {
+    try (var in = open(address + "/metrics")) {
       var values = new HashMap<String, Double>();
       SAMPLE.matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8)).results()
           .forEach(sample -> values.put(sample.group(1), Double.valueOf(sample.group(2))));

@@ -25,6 +25,7 @@ import org.apache.kafka.common.test.JaasUtils;
 /** Turns the configuration that a test gave to Kafka into Holdfast's properties. */
 final class NodeProperties {
   static final String HTTP = "http.listeners";
+  static final String METRICS_TOKEN = "the-token-of-the-tests";
   private static final String PROTOCOL_MAP = "listener.security.protocol.map";
   private static final String BUILDER = "principal.builder.class";
   private static final String STORE = "remote.log.storage.manager.class.name";
@@ -69,6 +70,7 @@ final class NodeProperties {
     if (hasBuilder(properties.stringPropertyNames()) && !protocols.matches("|.*(SSL|SASL).*")) replacePrincipalBuilder();
     if (properties.containsKey("authorizer.class.name") || Scope.current().hasAllStandIns()) {
       properties.put(HTTP, "http://127.0.0.1:" + Ports.next());
+      properties.put("holdfast.metrics.token", METRICS_TOKEN);
     }
     return properties;
   }
