@@ -19,7 +19,7 @@ const SUBJECTS = {
   "Backups and tiered storage": [41, 48, 52, 53, 61, 98, 99],
   "Topics, groups and dead letters": [6, 26, 30, 33, 68, 79],
   "Memory and speed": [25, 28, 89, 94, 106, 109],
-  Security: [31, 32, 40, 100, 101],
+  Security: [31, 32, 40, 100, 101, 113],
   Schemas: [17, 45, 46, 63, 64],
   "Operations and health": [42, 57, 58, 90, 102, 103],
   "Clusters for tests": [3, 4, 5, 39, 43, 69, 104, 105, 111],
