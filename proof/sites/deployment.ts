@@ -53,6 +53,7 @@ export class Deployment {
       "ssl.truststore.location": store("ca.pem", this.authority.certificate),
       // A broker accepts disk faults and power cuts only on a loopback address.
       "http.listeners": `${plan.host}:${httpPort}`,
+      "holdfast.audit.log": join(plan.directory, `audit-${id}.log`),
       "holdfast.metrics.token": this.metricsLogin.token,
     };
   }

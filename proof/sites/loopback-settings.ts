@@ -1,7 +1,7 @@
 import type { BrokerPlan, ClusterPlan } from "../../src/cluster/plan.ts";
 import type { Settings } from "../configs/node-config.ts";
 
-const SECURITY = /^(ssl\.|sasl\.|listener\.name\.|authorizer\.|super\.users$|holdfast\.metrics\.token$)/;
+const SECURITY = /^(ssl\.|sasl\.|listener\.name\.|authorizer\.|super\.users$|holdfast\.(metrics\.token|audit\.log)$)/;
 
 /**
  * Returns `given` with the id, paths and loopback addresses of `broker`, and without TLS, logins and ACLs.

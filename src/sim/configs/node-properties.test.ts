@@ -8,7 +8,7 @@ import { overridesOf } from "./overrides.ts";
 const SCENARIOS = Array.from({ length: 500 }, (_, seed) => scenarioFromSeed(seed));
 /** The simulator has its own ids, addresses, folders, users and certificates. */
 const OF_THE_SITE =
-  /listener|token|^(node\.id|process\.roles|controller\.quorum\.voters|log\.dirs|super\.users|ssl\..*)$/;
+  /listener|token|audit|^(node\.id|process\.roles|controller\.quorum\.voters|log\.dirs|super\.users|ssl\..*)$/;
 
 const withoutSite = (entries: [string, string][]) =>
   Object.fromEntries(entries.filter(([name]) => !OF_THE_SITE.test(name)));
