@@ -97,6 +97,7 @@ export function onlyCluster(
   running: readonly ClusterRecord[],
   matches: (record: ClusterRecord) => boolean,
   advice: string,
+  { source, bootstrapServers }: Partial<Selection> = {},
 ): ClusterRecord {
   const matching = running.filter(matches);
   if (matching.length === 1) return matching[0];
@@ -104,7 +105,12 @@ export function onlyCluster(
     throw new Failure("You have no running cluster on this machine.", advice, ExitCode.usage).withCode("NO_CLUSTER");
   const list = running.map((record) => `  ${record.clusterId}  ${record.bootstrapServers}`).join("\n");
   const problem = matching.length === 0 ? "No running cluster matches" : "Several clusters are running";
-  throw new Failure(`${problem}:\n${list}`, "Choose one with --cluster ID or --bootstrap-server.", ExitCode.usage);
+  const reason = source ? `${source} selects ${bootstrapServers}. ` : "";
+  throw new Failure(
+    `${problem}:\n${list}`,
+    `${reason}Choose one with --cluster ID or --bootstrap-server.`,
+    ExitCode.usage,
+  );
 }
 
 /** Returns the clusters in this user's clusters file, which need not exist unless a variable names it. */

@@ -77,15 +77,19 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   return { bootstrapServers, runtime, known, selection };
 }
 
+/** The names that librdkafka, Python's clients and frameworks have for `bootstrap.servers`. */
+const ADDRESSES = /(bootstrap\W?_?servers?|metadata\.broker\.list)$/i;
+
 /** Throws if a client's file names its own cluster, and the command would take its login to another without being told. */
 async function requireOwnFile(choice: ClusterChoice, file: ClientProperties, selection: Selection): Promise<void> {
   const { bootstrapServers, source } = selection;
-  const own = file.get("bootstrap.servers");
+  const addresses = [...file].filter(([each]) => ADDRESSES.test(each));
+  const [name, own] = addresses.find(([each]) => each === "bootstrap.servers") ?? addresses[0] ?? [];
   const isPaired = source === "KAFKA_BROKERS" && choice.run?.variables.commandConfig !== undefined;
   if (!own || source.startsWith("--") || isPaired) return;
   if (shareAddress(own, bootstrapServers) || (await belongTo(bootstrapServers, own))) return;
   throw new Failure(
-    `${file.locate("bootstrap.servers")}: the file is for ${own}, but the command would go to ${bootstrapServers}.`,
+    `${file.locate(name)}: the file is for ${own}, but the command would go to ${bootstrapServers}.`,
     "Choose the cluster with --bootstrap-server or --cluster.",
     ExitCode.usage,
   );
@@ -120,7 +124,7 @@ export async function chosenCluster(choice: ClusterChoice): Promise<ClusterRecor
     "This command needs a cluster from `holdfast up` or `holdfast exec`. If a test started the cluster, call its methods instead.";
   const record =
     selection.local ??
-    onlyCluster(await runningClusters(), (each) => sharesBroker(each, selection.bootstrapServers), advice);
+    onlyCluster(await runningClusters(), (each) => sharesBroker(each, selection.bootstrapServers), advice, selection);
   await announceCluster(choice.run, selection);
   return record;
 }

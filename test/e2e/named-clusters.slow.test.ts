@@ -161,10 +161,12 @@ test("a command refuses if it is unclear which cluster is meant", async () => {
   await refused("topic create x --cluster prodution", /unknown cluster\.\nNames in .*: production, unusable\./);
   await refused("topic create x", /HOLDFAST_CLUSTER=: the value is empty/, { HOLDFAST_CLUSTER: "" });
   await refused("topic list --cluster unusable", /line \d+, unusable: ssl\.ca\.location=missing\.pem/);
-  await refused("stop", /No running cluster matches/, { HOLDFAST_CLUSTER: "production" });
+  await refused("stop", /No running cluster matches.*HOLDFAST_CLUSTER selects /s, { HOLDFAST_CLUSTER: "production" });
   const file = join(shell.scratch, "with-address.properties");
-  writeFileSync(file, `bootstrap.servers=${production.bootstrapServers}\n${readFileSync(loginFile, "utf8")}`);
-  await refused(`topic list --command-config ${file}`, /line 1: the file is for /);
+  for (const name of ["bootstrap.servers", "metadata.broker.list", "spring.kafka.bootstrap-servers"]) {
+    writeFileSync(file, `${name}=${production.bootstrapServers}\n${readFileSync(loginFile, "utf8")}`);
+    await refused(`topic list --command-config ${file}`, /line 1: the file is for /);
+  }
 });
 
 test("a read-only cluster can be read and backed up, but not changed, even by its address", async () => {

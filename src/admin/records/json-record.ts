@@ -71,6 +71,11 @@ export function resemblesJsonRecord(bytes: Uint8Array): boolean {
   return ["key", "value", "headers", "payload"].some((name) => name in found);
 }
 
+/** Returns whether a line begins like a record that `consume --json` or `kcat -J` has printed. */
+export function isPrintedRecord(line: Uint8Array): boolean {
+  return /^\{"topic":"[\w.-]+","partition":\d+,"offset":\d+,/.test(String.fromCharCode(...line.subarray(0, 320)));
+}
+
 /** Returns the partition that a JSON record names. Throws a `Failure` if it names none. */
 export function parseJsonPartition(bytes: Uint8Array): number {
   const { partition } = Object(parseJson(utf8.decode(bytes))) as { partition?: unknown };

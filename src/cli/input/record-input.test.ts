@@ -68,9 +68,12 @@ test("JSON may be indented, in an array or between blank lines, with or without 
   assert.deepEqual((await read('{"value":1}', null, { form: "json-values" })).values, ['{"value":1}']);
 });
 
-test("indented JSON and lines that end with CR are sent as lines only on request", async () => {
+const PRINTED = '{"topic":"orders","partition":0,"offset":7,"timestamp":1,"key":"k","value":"v","headers":[]}';
+
+test("indented JSON, printed records and lines that end with CR are sent as lines only on request", async () => {
   for (const [text, problem, lines] of [
     ['{\n"id":1\n}\n', /^line 1: .*--input json-values, or --input text/, ["{", '"id":1', "}"]],
+    [`${PRINTED}\n`, /^line 1: .*consume --json.*Use --input json/, [PRINTED]],
     ["a\rb\r", /^line 1: .*contains a CR.*--input text/, ["a\rb\r"]],
     ["a\rb\r\nc\r\n", /^line 1: .*contains a CR/, ["a\rb", "c"]],
   ] as const) {

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { resemblesJsonRecord } from "../../admin/records/json-record.ts";
+import { isPrintedRecord, resemblesJsonRecord } from "../../admin/records/json-record.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { Failure } from "../../runtime/failure.ts";
 import type { CsvOptions } from "./csv-records.ts";
@@ -96,6 +96,11 @@ function requireLineOfText(line: Uint8Array): void {
     throw new Failure(
       "this looks like indented JSON, which would be split into lines.",
       "Use --input json-values, or --input text to send each line as a record.",
+    );
+  if (isPrintedRecord(line))
+    throw new Failure(
+      "this looks like a record from `consume --json`, which would be sent as a value, without its key and headers.",
+      "Use --input json, or --input text to send each line as it is.",
     );
   const isBinary = (byte: number): boolean => byte < SPACE && byte !== TAB && byte !== CARRIAGE_RETURN;
   if (line.includes(CARRIAGE_RETURN) && !line.some(isBinary))
