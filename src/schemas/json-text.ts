@@ -120,6 +120,23 @@ export function listMembers(text: string): [name: string, json: string][] {
   return members;
 }
 
+/** Returns the first name that occurs twice in one object of valid JSON; null if there is none. */
+export function findRepeatedName(text: string): string | null {
+  const objects: Set<string>[] = [];
+  let previous = "";
+  for (const token of tokenize(text)) {
+    if (token === "{") objects.push(new Set());
+    else if (token === "}") objects.pop();
+    else if (token === ":") {
+      const [names, name] = [objects[objects.length - 1], JSON.parse(previous) as string];
+      if (names.has(name)) return name;
+      names.add(name);
+    }
+    previous = token;
+  }
+  return null;
+}
+
 function isSpace(char: string): boolean {
   return char === " " || char === "\n" || char === "\r" || char === "\t";
 }

@@ -56,6 +56,8 @@ test("produce --schema encodes JSON, and consume shows it again", async () => {
     produced.stderr,
     /record 3 does not match orders-value. id is true; expected a 64-bit integer.\s+2 records/,
   );
+  const repeated = await cli.run(["produce", "orders", "--schema", "orders-value"], '{"id":3,"id":4}\n');
+  assert.match(repeated.stderr, /record 1 does not match orders-value. The field "id" repeats/);
   for (const from of [["--from-beginning"], ["--last", "2"], ["--from-beginning", "--group", "g"]])
     assert.equal(await cli.out("consume", "orders", ...from), '{"id":1}\n{"id":2}\n');
   assert.equal(await cli.out("consume", "orders", "--last", "1", "--raw"), "\0\0\0\0\x01\x04\n");

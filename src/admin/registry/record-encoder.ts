@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { findRepeatedName } from "../../schemas/json-text.ts";
 import type { Outline } from "../../schemas/outline.ts";
 import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.ts";
 import { DecodingError } from "../../schemas/shown-value.ts";
@@ -100,7 +101,12 @@ async function decodePart(
 function encodePart({ encode }: SchemaEncoder, json: Uint8Array, mismatch: string): Uint8Array {
   try {
     if (!isUtf8(json)) throw new EncodingError("It is not UTF-8.");
-    return encode(UTF8.decode(json));
+    const text = UTF8.decode(json);
+    const encoded = encode(text);
+    const repeated = findRepeatedName(text);
+    if (repeated !== null)
+      throw new EncodingError(`The field ${JSON.stringify(repeated)} repeats, so a value would be lost.`);
+    return encoded;
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
     throw new Failure(`${mismatch} ${error.message}`, "", ExitCode.usage);
