@@ -14,7 +14,7 @@ import { launch, navigate } from "./browser.ts";
 import { checkPagesAfterEachTest, expect } from "./fixture.ts";
 import { checkEachLook, type Look } from "./looks.ts";
 import { HANG_MS, watchPage } from "./pages.ts";
-import { enterPassword } from "./sign-in/story.ts";
+import { enterPassword, withPageKey } from "./sign-in/story.ts";
 
 // Tests what an administrator and a restricted user see of nine incidents, in lists too long to be rendered in full.
 
@@ -217,7 +217,9 @@ test("a group that merely lags is not shown as broken", async () => {
 });
 
 test("each of 200 incidents of an unknown cause can be reached and searched for", async () => {
-  const report: ClusterLag = await (await page.request.get(`${server.url}api/cluster-lag`)).json();
+  const report: ClusterLag = await (
+    await page.request.get(`${server.url}api/cluster-lag`, await withPageKey(page))
+  ).json();
   const { incidents: real } = report.applications;
   assert.equal(real.length, 9);
   // One broker keeps only 100 incidents.
@@ -242,7 +244,9 @@ test("each of 200 incidents of an unknown cause can be reached and searched for"
 
 test("on a phone, flags and words stay whole and a group's row fits, and lost records stand out", async () => {
   await page.unrouteAll();
-  const report: ClusterLag = await (await page.request.get(`${server.url}api/cluster-lag`)).json();
+  const report: ClusterLag = await (
+    await page.request.get(`${server.url}api/cluster-lag`, await withPageKey(page))
+  ).json();
   const incidents = [
     ["records-lost", "calm-1", "has lost records"],
     ["transaction-open", "calm-2", "waits for a transaction"],
@@ -289,7 +293,7 @@ test("on a phone, flags and words stay whole and a group's row fits, and lost re
 });
 
 test("a problem of the cluster comes before the incidents, and the header shows both", async () => {
-  const report: Status = await (await page.request.get(`${server.url}api/status`)).json();
+  const report: Status = await (await page.request.get(`${server.url}api/status`, await withPageKey(page))).json();
   const findings = [{ cause: "disk-slow", level: "problem", node: 1, message: "Broker 1 has a slow disk." }];
   const json = { ...report, status: { ...report.status, healthy: false, findings } };
   await page.unrouteAll();

@@ -132,7 +132,7 @@ export async function singleSignOnStory({ page, cluster, issuer, origin }: Team)
     cookies.map(({ secure, httpOnly }) => secure && httpOnly),
     [true],
   );
-  const headers = { "Holdfast-Page-Key": String(await page.evaluate('localStorage["holdfast.page-keys"]')) };
+  const { headers } = await withPageKey(page);
   assert.match(await (await page.request.get("/api/topics", { headers })).text(), /^(?!.*payroll).*orders/s);
   await until("the first token has expired", HANG_MS, async () => Date.now() > expiryMs);
   await cluster.run("produce orders plum-jam");
@@ -148,4 +148,9 @@ export async function singleSignOnStory({ page, cluster, issuer, origin }: Team)
   await issuer.endSessions();
   await page.getByText("Your session has ended.").waitFor();
   assert.deepEqual(pageErrors, []);
+}
+
+/** Returns the options with which a request gets data like the page itself. */
+export async function withPageKey(page: Page): Promise<{ headers: Record<string, string> }> {
+  return { headers: { "Holdfast-Page-Key": String(await page.evaluate('localStorage["holdfast.page-keys"]')) } };
 }
