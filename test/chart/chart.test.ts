@@ -245,4 +245,7 @@ test("a continuous backup replaces the nightly one, and is off while a moment is
   const restoring = render({ backup, restore: { at: "2026-01-31T12:00:00.250Z", existingClaim: "backups" } });
   assert.match(JSON.stringify(podOf(restoring)), /"--at=2026-01-31T12:00:00.250Z"/);
   assert.equal(restoring["Deployment/a-holdfast-backup"], undefined);
+  assert.doesNotMatch(JSON.stringify(podOf(restoring)), /"name":"RESTORE_INCOMPLETE"/);
+  const lenient = render({ restore: { id: 1, allowIncomplete: true, existingClaim: "backups" } });
+  assert.match(JSON.stringify(podOf(lenient)), /"name":"RESTORE_INCOMPLETE"/);
 });

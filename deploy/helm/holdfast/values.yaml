@@ -149,6 +149,8 @@ restore:
   id: 0
   # Or a time that `holdfast backup list` shows, such as "2026-01-31T12:00:00.250Z".
   at: ""
+  # Whether to accept a backup that lacks records or users. Without this, the pods' logs say what it lacks.
+  allowIncomplete: false
   # Either s3://BUCKET/PREFIX or a PersistentVolumeClaim that all pods can mount at once.
   url: ""
   existingClaim: ""

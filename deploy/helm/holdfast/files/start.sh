@@ -38,7 +38,8 @@ node "$config/seed.mjs" > "$run/seed.json"
 
 # A pod that both restored and served would restore again on a replaced volume, and two restores must never meet.
 if [ -n "${RESTORE_CHOICE-}" ]; then
-  holdfast backup restore "$RESTORE_FROM" "$RESTORE_CHOICE" --config "$config/server.properties"
+  holdfast backup restore "$RESTORE_FROM" "$RESTORE_CHOICE" --config "$config/server.properties" \
+    ${RESTORE_INCOMPLETE:+--allow-incomplete}
   touch "$HOLDFAST_READY_FILE"
   trap 'exit 0' TERM
   sleep infinity &

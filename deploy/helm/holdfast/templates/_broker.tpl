@@ -111,6 +111,9 @@ spec:
         {{- if or .Values.restore.id .Values.restore.at }}
         - { name: RESTORE_CHOICE, value: {{ empty .Values.restore.at | ternary (print "--id=" (int .Values.restore.id)) (print "--at=" .Values.restore.at) | quote }} }
         - { name: RESTORE_FROM, value: {{ .Values.restore.url | default "/backup" | quote }} }
+        {{- if .Values.restore.allowIncomplete }}
+        - { name: RESTORE_INCOMPLETE, value: "true" }
+        {{- end }}
         {{- end }}
         {{- if or .Values.tieredStorage.enabled .Values.restore.url }}
         {{- include "holdfast.s3Env" . | nindent 8 }}
