@@ -138,6 +138,7 @@ test("a wrong value is refused by name", () => {
     [{ console: { signIn: "sso" } }, /needs console.publicUrl, console.oidc.issuer/],
     [{ console: { signIn: "password" }, auth: { enabled: false } }, /signIn needs auth.enabled/],
     [{ console: { ingress: { enabled: true } } }, /ingress needs a console.publicUrl/],
+    [{ console: { enabled: true, publicUrl: "http://kafka.example.com" } }, /would not be encrypted/],
     [{ skipChecks: ["all"] }, /skipChecks.*availability/],
     [{ seed: { acls: [{ user: "shop" }] } }, /shop, who must be in auth.users/],
     [{ backup: { enabled: true } }, /either backup.url or backup.existingClaim/],
@@ -234,6 +235,18 @@ test("the values in the team's guide give a valid broker, and an Ingress to a co
   assert.deepEqual([host, http.paths[0].backend.service.name], ["kafka.example.com", "a-holdfast-console"]);
   const own = render({ console: { enabled: true, tlsSecret: "web", oidc: null, ingress: null, extraArgs: null } });
   assert.match(JSON.stringify(own["Deployment/a-holdfast-console"]), /--tls-cert=.*"secretName":"web"/);
+});
+
+test("the console listens on the pod's address only if its secrets are encrypted", () => {
+  const listening = [{}, { signIn: "password" }, { publicUrl: "https://a.example" }, { tlsSecret: "web" }].map(
+    (more) => {
+      const deployment = render({ console: { enabled: true, ...more } })["Deployment/a-holdfast-console"];
+      const [{ args, readinessProbe }] = deployment.spec.template.spec.containers;
+      return `${args[0]} ${Object.keys(readinessProbe)}`;
+    },
+  );
+  const [local, open] = ["--host=127.0.0.1 exec", "--host=0.0.0.0 tcpSocket"];
+  assert.deepEqual(listening, [local, local, open, open]);
 });
 
 test("a continuous backup replaces the nightly one, and is off while a moment is restored", () => {

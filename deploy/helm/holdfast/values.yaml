@@ -95,7 +95,8 @@ console:
   readOnly: false
   # `password`, `sso` or `both`. Without it, everybody acts as admin, with the token in the console's log.
   signIn: ""
-  # The address that browsers use, such as https://kafka.example.com.
+  # The address that browsers use, such as https://kafka.example.com. Without it or tlsSecret, only
+  # `kubectl port-forward` reaches the console.
   publicUrl: ""
   oidc:
     issuer: ""
