@@ -129,6 +129,8 @@ function runsElsewhere({ page, language, code }: Example): boolean {
   if (page === "docs/guide/from-apache-kafka.md") return true;
   // test/e2e/backup-drill.long.test.ts runs the drill.
   if (page === "docs/guide/disaster-recovery.md") return true;
+  // test/e2e/erasure.slow.test.ts follows this page.
+  if (page === "docs/guide/erasure.md") return true;
   // test/package/typescript.test.ts runs this page.
   if (page === "docs/guide/typescript.md") return true;
   const [first] = code.split("\n");
