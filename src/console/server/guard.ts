@@ -3,7 +3,7 @@ import type { Context, MiddlewareHandler } from "hono";
 import { getCookie, setCookie } from "hono/cookie";
 import { PAGE_KEY_FRAGMENT, PAGE_KEY_HEADER, PAGE_KEY_PARAMETER, PAGE_KEY_SEPARATOR } from "../page-key.ts";
 import { CLUSTERS_PATH } from "../shapes.ts";
-import { derivedSecret, isSameSecret, useTicket } from "./token-secrets.ts";
+import { derivedSecret, isSameSecret, redeemTicket } from "./token-secrets.ts";
 
 export const SIGN_IN_PATH = "/sign-in";
 
@@ -103,7 +103,7 @@ export function guard({ host, token, publicUrl, isSecure }: GuardOptions): Middl
       const [cookie, key] = [derivedSecret(token, "cookie"), derivedSecret(token, "page key")];
       const login: Partial<Record<string, string>> = context.req.path === "/login" ? context.req.query() : {};
       const { token: offered, ticket = "" } = login;
-      if (isSameSecret(offered, token) || (ticket !== "" && useTicket(token, ticket))) {
+      if (isSameSecret(offered, token) || (ticket !== "" && redeemTicket(token, ticket))) {
         setCookie(context, name, cookie, { httpOnly: true, sameSite: "Lax", path: "/", secure: isSecure === true });
         return context.redirect(`/${PAGE_KEY_FRAGMENT}${key}`, 303);
       }

@@ -27,7 +27,7 @@ export function oneTimeUrl(address: string): string {
 }
 
 /** Returns whether the ticket was still valid. */
-export function useTicket(token: string, ticket: string): boolean {
+export function redeemTicket(token: string, ticket: string): boolean {
   const [id] = ticket.split("~");
   const isValid =
     isSameSecret(ticket, ticketFor(token, id)) && wallMs() < Number.parseInt(id, 10) && !usedTickets.has(id);

@@ -9,7 +9,7 @@ const NAMING_LABELS = new Map<string, ViewRight["type"]>([
   ["group_id", "group"],
   ["transactional_id", "transactional-id"],
 ]);
-const LABEL = /(\w+)="((?:[^"\\]|\\[^])*)"/g;
+const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/gs;
 /** Clients choose the names and labels of the series that they push. */
 const FROM_CLIENT = /^(# \w+ )?kafka_client_/;
 
@@ -39,5 +39,5 @@ export async function visibleSeries(
 }
 
 function unescapeValue(value: string): string {
-  return value.replace(/\\([^])/g, (_, escaped: string) => (escaped === "n" ? "\n" : escaped));
+  return value.replace(/\\(.)/gs, (_, escaped: string) => (escaped === "n" ? "\n" : escaped));
 }

@@ -120,7 +120,8 @@ class ConfigListing implements TimerTask {
     const options = { keys, includeSynonyms, includeDocumentation, brokers: cluster.brokers.size };
     const description = describe(resource, options, this.scope, this.image);
     // The digests allow guessing passwords offline, so they are only for those who may replace the passwords anyway.
-    const mayAlter = (): boolean => isAuthorized(this.request, this.scope, API_RULES.AlterUserScramCredentials.cluster, "");
+    const mayAlter = (): boolean =>
+      isAuthorized(this.request, this.scope, API_RULES.AlterUserScramCredentials.cluster, "");
     if (resourceType === ConfigResource.broker && !mayAlter())
       return { ...description, configs: description.configs.map(withoutDigests), resourceType, resourceName };
     if (!isTopic || description.errorCode !== ErrorCode.NONE) return { ...description, resourceType, resourceName };
