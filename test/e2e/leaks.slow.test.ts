@@ -2,10 +2,12 @@
 // looks for the markers as somebody who must not find them. SECURITY.md has a row for each search.
 
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { promisify } from "node:util";
 import type { HttpEndpoint } from "../../src/admin/http-endpoint.ts";
 import { formatProperties } from "../../src/core/config/properties.ts";
 import { read } from "../house/source.ts";
@@ -376,12 +378,28 @@ search("arguments", ALL, () => {
   return gather(pids, async (pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8"));
 });
 
-search("browser", ALL, async () => {
+async function openedAddress(): Promise<string> {
   const file = join(visitor.scratch, "opened");
   await until("the browser is opened", 60_000, async () => existsSync(file));
-  const address = readFileSync(file, "utf8").trim();
+  return readFileSync(file, "utf8").trim();
+}
+
+const unlessRoot =
+  (process.platform !== "linux" || process.getuid?.() !== 0) && "acting as another user needs root on Linux";
+
+test("another local user who is faster than the browser cannot use its link", {
+  skip: skip || unlessRoot,
+}, async () => {
+  const program = 'console.log(await (await fetch(process.argv[1], { redirect: "manual" })).text())';
+  const nobody = { uid: 65534, gid: 65534, cwd: "/", env: {} };
+  const { stdout } = await promisify(execFile)(process.execPath, ["-e", program, await openedAddress()], nobody);
+  assert.match(stdout, /only for the user who started the console/);
+});
+
+search("browser", ALL, async () => {
+  const address = await openedAddress();
   // The first visit is the browser's own.
-  await (await fetch(address, { redirect: "manual" })).text();
+  assert.equal((await fetch(address, { redirect: "manual" })).status, 303);
   const second = await fetch(address, { redirect: "manual" });
   return { address, page: await second.text(), ...(await readConsole(address, browserHeaders(second))) };
 });

@@ -1,8 +1,10 @@
 import { createHash } from "node:crypto";
+import type { HttpBindings } from "@hono/node-server";
 import type { Context, MiddlewareHandler } from "hono";
 import { getCookie, setCookie } from "hono/cookie";
 import { PAGE_KEY_FRAGMENT, PAGE_KEY_HEADER, PAGE_KEY_PARAMETER, PAGE_KEY_SEPARATOR } from "../page-key.ts";
 import { CLUSTERS_PATH } from "../shapes.ts";
+import { isFromOtherUser } from "./socket-owner.ts";
 import { derivedSecret, isSameSecret, redeemTicket } from "./token-secrets.ts";
 
 export const SIGN_IN_PATH = "/sign-in";
@@ -103,6 +105,14 @@ export function guard({ host, token, publicUrl, isSecure }: GuardOptions): Middl
       const [cookie, key] = [derivedSecret(token, "cookie"), derivedSecret(token, "page key")];
       const login: Partial<Record<string, string>> = context.req.path === "/login" ? context.req.query() : {};
       const { token: offered, ticket = "" } = login;
+      // Other users can read a ticket in the process list, and be faster than the browser. A proxy may be any user.
+      const socket = (context.env as Partial<HttpBindings> | undefined)?.incoming?.socket;
+      if (ticket !== "" && publicUrl === undefined && socket !== undefined && isFromOtherUser(socket))
+        return refuse(
+          401,
+          "TOKEN_REQUIRED",
+          "This link is only for the user who started the console: open the address that it printed at startup.",
+        );
       if (isSameSecret(offered, token) || (ticket !== "" && redeemTicket(token, ticket))) {
         setCookie(context, name, cookie, { httpOnly: true, sameSite: "Lax", path: "/", secure: isSecure === true });
         return context.redirect(`/${PAGE_KEY_FRAGMENT}${key}`, 303);
