@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { connect } from "node:net";
 import type { Readable } from "node:stream";
 import { after, before, test } from "node:test";
@@ -71,7 +71,8 @@ test("under npx, suggested commands begin with `npx --no-install holdfast`", asy
 
 test("`produce` immediately reports why it is waiting, and succeeds once the brokers return", async () => {
   const produce = cli.start(["produce", "orders", "hello"]);
-  await once(produce.child.stderr as Readable, "data");
+  for await (const [chunk] of on(produce.child.stderr as Readable, "data"))
+    if (String(chunk).includes("Retrying")) break;
   await cli.out("fault", "heal", "all");
   const { code, stderr } = await produce.ended;
   assert.equal(code, 0);
