@@ -103,6 +103,11 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   {
     message: "DescribeCluster",
+    fields: ["Request.newReaderOf", "Response.newReader"],
+    purpose: "a client that may read one topic, but not another whose records it would get",
+  },
+  {
+    message: "DescribeCluster",
     fields: ["Request.includeRetention", "Response.retention"],
     purpose: "what would expire without the hold on retention",
   },

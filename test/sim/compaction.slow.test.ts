@@ -6,12 +6,11 @@ import type { Ports } from "../../src/core/ports/index.ts";
 import { batchBytes, lastOffset } from "../../src/core/protocol/records/batch.ts";
 import { buildBatch } from "../../src/core/protocol/records/builder.ts";
 import { RecordCursor } from "../../src/core/protocol/records/cursor.ts";
-import { type HoleSource, SegmentRepair } from "../../src/core/storage/damage/segment-repair.ts";
 import type { Log } from "../../src/core/storage/log.ts";
 import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG, type LogConfig } from "../../src/core/storage/log-config.ts";
 import { LogManager } from "../../src/core/storage/log-manager.ts";
 import { LogRead } from "../../src/core/storage/log-read.ts";
-import { missingUpTo } from "../../src/core/storage/testing/repairs.ts";
+import { confirmAlone } from "../../src/core/storage/testing/repairs.ts";
 import { SimDisk } from "../../src/sim/disk/sim-disk.ts";
 import { Machine } from "../../src/sim/kernel/machine.ts";
 import type { SimProcess } from "../../src/sim/kernel/process.ts";
@@ -267,24 +266,13 @@ class CompactedWorld {
     assert.equal(this.log.appendEndOffset, this.written.length);
   }
 
-  /** Repairs the segments whose gaps a start has indexed again, as a broker without other replicas would. */
-  private confirmSegments(): void {
-    const { log } = this;
-    assert.deepEqual(log.holes.all, []);
-    const source: HoleSource = (_from, to, done) =>
-      log.context.ports.timers.schedule(0, { onTimer: () => done(missingUpTo(to)) });
-    for (let i = 0; i < 50 && log.holes.needsRepair; i++) {
-      this.run(() => new SegmentRepair(log, log.holes.segments[0], source).start(() => {}));
-      this.advance(1000);
-    }
-  }
-
   /**
    * Asserts that each record is the one written at its offset, and that the last record for each
    * key remains, unless it is a tombstone.
    */
   verify(): void {
-    this.confirmSegments();
+    this.run(() => confirmAlone(this.log));
+    for (let i = 0; i < 5000 && this.log.holes.needsRepair; i++) this.advance(1);
     const { log, written } = this;
     const decoder = new TextDecoder();
     const cursor = new RecordCursor((this.ports as Ports).compression);

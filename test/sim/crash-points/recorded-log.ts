@@ -8,6 +8,7 @@ import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG, type LogConfig } from "../.
 import { LogManager } from "../../../src/core/storage/log-manager.ts";
 import { TestRead } from "../../../src/core/storage/testing/batches.ts";
 import { TEST_TOPIC_ID } from "../../../src/core/storage/testing/opened.ts";
+import { confirmAlone } from "../../../src/core/storage/testing/repairs.ts";
 import type { Directory } from "../../../src/sim/disk/directory.ts";
 import { SimDisk } from "../../../src/sim/disk/sim-disk.ts";
 import { Machine } from "../../../src/sim/kernel/machine.ts";
@@ -164,6 +165,10 @@ export class RecordedLog {
   read(): Map<number, string> {
     const records = new Map<number, string>();
     const log = this.manager.log("t", 0);
+    if (log?.holes.needsRepair) {
+      this.run(() => confirmAlone(log));
+      this.until(() => !log.holes.needsRepair, "the segments are confirmed");
+    }
     for (let offset = log?.logStartOffset ?? 0; log !== undefined && offset < log.appendEndOffset;) {
       const read = new TestRead(offset);
       this.run(() => {

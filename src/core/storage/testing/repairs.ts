@@ -1,4 +1,5 @@
 import { type Filling, SegmentRepair } from "../damage/segment-repair.ts";
+import type { Log } from "../log.ts";
 import type { OpenedLog } from "./opened.ts";
 
 /** The answer when no other replica has the offsets. */
@@ -16,4 +17,18 @@ export function repairWith({ ports, log }: OpenedLog, supply: (from: number, to:
     while (results.length === 0) ports.advance(1);
     if (!results[0]) throw new Error(`the repair of ${segment.path} failed`);
   }
+}
+
+/**
+ * Starts to repair the segments whose gaps a start has indexed again, as a broker without other replicas would. Throws
+ * if the log has holes.
+ */
+export function confirmAlone(log: Log): void {
+  const { holes, context } = log;
+  if (holes.all.length > 0) throw new Error(`the log has a hole: ${holes.all[0].detail}`);
+  if (holes.segments.length === 0) return;
+  const later = (onTimer: () => void): unknown => context.ports.timers.schedule(1, { onTimer });
+  new SegmentRepair(log, holes.segments[0], (_from, to, done) => later(() => done(missingUpTo(to)))).start(() =>
+    later(() => confirmAlone(log)),
+  );
 }
