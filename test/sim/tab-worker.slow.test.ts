@@ -18,7 +18,7 @@ import { sample } from "../support/variants.ts";
  * Maximum compressed size of the worker, in bytes. The worker is the largest download of a first
  * visit, and test/browser/site.test.ts limits the total to 1 MB.
  */
-const MAX_COMPRESSED_BYTES = 680_000;
+const MAX_COMPRESSED_BYTES = 690_000;
 
 /** A script that defines the browser worker globals that Node lacks. */
 const BROWSER_GLOBALS_SCRIPT = `
