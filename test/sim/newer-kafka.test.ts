@@ -140,3 +140,15 @@ test("a controller refuses a cluster with an unknown feature level, unless it ha
   cluster.start(1);
   cluster.untilReady();
 });
+
+test("a new cluster does not begin with a bootstrap file in which a bit has flipped", () => {
+  const cluster = new StoryCluster({ nodes: 1 });
+  cluster.format(1, new Map());
+  const file = cluster.disk(1).requireFile(`/data/${BOOTSTRAP_FILE}`);
+  const bytes = file.contents();
+  const name = "transaction.version";
+  // The level follows the name, and 0 would be valid too.
+  bytes[Buffer.from(bytes).indexOf(name) + name.length + 1] ^= 2;
+  file.overwrite(bytes);
+  assert.match(refusalOf(cluster), /bootstrap\.checkpoint cannot be read: it has a damaged batch/);
+});

@@ -94,7 +94,10 @@ export function readBootstrap(directory: string, ports: FilePorts): MetadataReco
     const records = flaw === null ? decodeBootstrap(snapshot, ports) : [];
     if (records.length > 0) return records;
   }
-  return file === null ? null : decodeBootstrap(file, ports);
+  if (file === null) return null;
+  const flaw = snapshotFlaw(file, ports);
+  if (flaw !== null) throw new ProtocolError(`it has ${flaw}`);
+  return decodeBootstrap(file, ports);
 }
 
 function readIfExists(disk: Disk, path: string): Uint8Array | null {
