@@ -156,8 +156,7 @@ export function addMessageRoutes(
       to: { topic: string; partition?: number | null };
       acceptUncommitted?: boolean;
     }>();
-    const record = await target.ask((admin) => recordAt(target, admin, from));
-    if (acceptUncommitted !== true) await target.ask((admin) => requireCommitted(target, admin, from));
+    const record = await target.ask((admin) => recordAt(target, admin, from, acceptUncommitted !== true));
     const partition = to.partition === undefined || to.partition === null ? null : Number(to.partition);
     const sent = await send(target, String(to.topic), partition, [record], 0, false);
     audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${sent.partition}@${sent.offset}`);
@@ -263,13 +262,12 @@ async function requireTimestampKept(admin: Admin, topic: string, timestamp: numb
 /** Throws a `Failure` if a record's transaction is not known to be committed, because a copy would be. */
 async function requireCommitted(
   target: Target,
-  cluster: Admin,
+  admin: RecordSource,
+  leader: number,
   place: { topic: string; partition: number; offset: number },
 ): Promise<void> {
   const { topic, partition, offset } = place;
-  const admin = new ReplicaReads(cluster, topic, { partitions: [partition] });
   const limits = { bytes: 1, waitMs: 100, records: 1, marksTransactions: true };
-  const leader = await findLeader(admin, topic, partition);
   const [record] = (await fetchSlice(admin, leader, place, limits, await target.recordPorts())).records;
   if (record?.transaction !== undefined)
     throw new FieldFailure(
@@ -293,6 +291,7 @@ async function recordAt(
   target: Target,
   cluster: Admin,
   place: { topic: string; partition: number; offset: number },
+  mustBeCommitted = false,
 ): Promise<RecordInput> {
   const { topic, partition, offset } = place;
   const admin = new ReplicaReads(cluster, topic, { partitions: [partition] });
@@ -300,7 +299,9 @@ async function recordAt(
   const known = await fetchLogOffsets(admin, leader, topic, partition);
   if (known !== null && (offset < known.start || offset >= known.end))
     throw outOfRange(`${topic}-${partition}`, known.start, known.end, offset);
-  return fetchRecord(admin, leader, place, await target.recordPorts());
+  const record = await fetchRecord(admin, leader, place, await target.recordPorts());
+  if (mustBeCommitted) await requireCommitted(target, admin, leader, place);
+  return record;
 }
 
 /** Returns the start and end of a partition's log, or null if the leader does not respond. */
