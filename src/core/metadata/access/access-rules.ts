@@ -2,9 +2,9 @@
 // of the metadata, as a config that no client can describe, so that a restore can compare its own config with it.
 
 import { type Clients, findNewReader } from "../../base/new-readers.ts";
-import { clientAuthOf, ListenerValues } from "../../config/listener-values.ts";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.ts";
-import { usesSasl, usesTls } from "../../config/security/login-settings.ts";
+import { certificateDemand } from "../../config/security/http-security.ts";
+import { usesSasl } from "../../config/security/login-settings.ts";
 import { parseSuperUsers } from "../../config/security/super-users.ts";
 import type { MetadataRecord } from "../../protocol/metadata-records.ts";
 import { type Acl, readersOf } from "../acls.ts";
@@ -39,9 +39,8 @@ export function requiresLogin(config: NodeConfig, listener: ListenerConfig): boo
   return usesSasl(listener.securityProtocol) || requiresCertificate(config, listener);
 }
 
-function requiresCertificate(config: NodeConfig, { name, securityProtocol }: ListenerConfig): boolean {
-  const values = new ListenerValues(config, name);
-  return usesTls(securityProtocol) && clientAuthOf(values, usesSasl(securityProtocol)) === "required";
+function requiresCertificate(config: NodeConfig, listener: ListenerConfig): boolean {
+  return certificateDemand(config, listener) === "required";
 }
 
 /** A topic's name, and the ACLs by which its readers are judged. */
