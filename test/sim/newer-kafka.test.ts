@@ -141,14 +141,39 @@ test("a controller refuses a cluster with an unknown feature level, unless it ha
   cluster.untilReady();
 });
 
-test("a new cluster does not begin with a bootstrap file in which a bit has flipped", () => {
-  const cluster = new StoryCluster({ nodes: 1 });
-  cluster.format(1, new Map());
-  const file = cluster.disk(1).requireFile(`/data/${BOOTSTRAP_FILE}`);
+function flipBootstrapBit(cluster: StoryCluster, id: number): void {
+  const file = cluster.disk(id).requireFile(`/data/${BOOTSTRAP_FILE}`);
   const bytes = file.contents();
   const name = "transaction.version";
   // The level follows the name, and 0 would be valid too.
   bytes[Buffer.from(bytes).indexOf(name) + name.length + 1] ^= 2;
   file.overwrite(bytes);
-  assert.match(refusalOf(cluster), /bootstrap\.checkpoint cannot be read: it has a damaged batch/);
+}
+
+test("a new cluster does not begin with a bootstrap file in which a bit has flipped, until it is restored", () => {
+  const cluster = new StoryCluster({ nodes: 1 });
+  cluster.format(1, new Map());
+  flipBootstrapBit(cluster, 1);
+  for (let start = 0; start < 2; start++)
+    assert.match(refusalOf(cluster), /bootstrap\.checkpoint cannot be read: it has a damaged batch/);
+  flipBootstrapBit(cluster, 1);
+  cluster.start(1);
+  cluster.untilReady();
+});
+
+test("a controller with a damaged bootstrap file joins a cluster that others have begun, and can lead it", () => {
+  const cluster = new StoryCluster({ nodes: 3 });
+  for (const id of cluster.ids) cluster.format(id, new Map());
+  flipBootstrapBit(cluster, 1);
+  cluster.start(2);
+  cluster.start(3);
+  cluster.untilReady();
+  cluster.start(1);
+  cluster.untilReady();
+  const activeController = () => cluster.node(1).status.controllerId ?? assert.fail("there is a controller");
+  const first = activeController();
+  cluster.shutdown(first);
+  cluster.start(first);
+  cluster.untilReady();
+  assert.equal(activeController(), 1);
 });

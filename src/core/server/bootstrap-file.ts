@@ -115,51 +115,60 @@ function snapshotFlaw(bytes: Uint8Array, { digest }: FilePorts): string | null {
   return controlBatches < 2 ? "no footer" : null;
 }
 
+/** The records with which a controller would begin a cluster. */
+export interface Bootstrap {
+  /** Empty if there is a problem. */
+  readonly records: readonly MetadataRecord[];
+  /** The reason why this controller cannot begin a cluster; null if it can. It can always join one. */
+  readonly problem: StorageError | null;
+}
+
 /**
  * Returns the initial records of the metadata log. If the directory has none, returns the defaults,
- * and writes them to the bootstrap file if `isNew` is true. Throws StorageError if they are needed
- * but unusable.
+ * and writes them to the bootstrap file if `isNew` is true. Throws StorageError if a newer release
+ * has formatted a new directory.
  */
-export function loadBootstrap(directory: string, ports: Ports, isNew: boolean): readonly MetadataRecord[] {
-  const records = readNeededBootstrap(directory, ports, isNew);
-  if (records !== null) return records;
-  const defaults = bootstrapRecords();
-  if (isNew) {
-    const bytes = encodeBootstrap(defaults, ports.clock.wallMs(), ports);
+export function loadBootstrap(directory: string, ports: Ports, isNew: boolean): Bootstrap {
+  const found = readUsableBootstrap(directory, ports);
+  if (found instanceof StorageError) {
+    if (found.code === "LATER_RELEASE" && isNew) throw found;
+    if (found.code === "DAMAGED")
+      ports.logger.warn(`${BOOTSTRAP_FILE} is damaged, but only a controller that begins a cluster needs it.`);
+    return { records: [], problem: found };
+  }
+  const records = found ?? bootstrapRecords();
+  if (found === null && isNew) {
+    const bytes = encodeBootstrap(records, ports.clock.wallMs(), ports);
     ports.disk.writeFileAtomically(`${directory}/${BOOTSTRAP_FILE}`, bytes, {
       onDiskDone: (error) => {
         if (error !== null) ports.logger.warn(`Failed to write ${BOOTSTRAP_FILE}.`, { error: error.message });
       },
     });
   }
-  return defaults;
+  return { records, problem: null };
 }
 
-/** Reads the initial records. Once the metadata log has begun, they do not matter. */
-function readNeededBootstrap(directory: string, ports: Ports, isNeeded: boolean): readonly MetadataRecord[] | null {
+/** Returns the initial records, the reason why they are unusable, or null if the directory has none. */
+function readUsableBootstrap(directory: string, ports: Ports): readonly MetadataRecord[] | StorageError | null {
   let records: MetadataRecord[] | null;
   try {
     records = readBootstrap(directory, ports);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    if (!isNeeded) {
-      ports.logger.warn(`${BOOTSTRAP_FILE} is damaged, but is no longer needed.`, { error: error.message });
-      return null;
-    }
     if (error instanceof NewerReleaseError)
-      throw new StorageError(
+      return new StorageError(
         "LATER_RELEASE",
         directory,
         `${directory} was formatted by a newer release. ${error.message}`,
       );
     const hasFile = ports.disk.exists(`${directory}/${BOOTSTRAP_FILE}`);
     const message = `${hasFile ? `${directory}/${BOOTSTRAP_FILE}` : directory} cannot be read: ${error.message}. Restore the file, or format the node again into an empty directory.`;
-    throw new StorageError("DAMAGED", directory, message);
+    return new StorageError("DAMAGED", directory, message);
   }
-  const problem = isNeeded ? unknownLevelIn(records ?? []) : null;
+  const problem = unknownLevelIn(records ?? []);
   if (problem === null) return records;
   const message = `${directory} was formatted for a newer release. ${problem}. Format an empty directory with a lower level, using --feature or --release-version.`;
-  throw new StorageError("LATER_RELEASE", directory, message);
+  return new StorageError("LATER_RELEASE", directory, message);
 }
 
 /** Decodes the metadata records of a bootstrap file. Throws ProtocolError if `bytes` is damaged. */

@@ -74,6 +74,8 @@ export interface NodeParts {
   readonly wrongAddresses: WrongAddresses;
   readonly channel: ControllerChannel;
   readonly controllerService: ControllerService | null;
+  /** The reason why this node cannot write a cluster's first records; null if it can. */
+  readonly bootstrapProblem: Error | null;
   readonly broker: BrokerService | null;
   readonly scope: ServerScope;
   readonly brokerScope: BrokerScope | null;
@@ -120,10 +122,12 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   const incarnationId = randomUuid(ports.random);
   const { log, memory } = openMetadataLog(metadataLogs, config.metadataLogDir, metadataLogConfig(config));
   const isNew = log.appendEndOffset === 0 && log.damage === null;
-  const bootstrap = config.isController
-    ? withUndoWindow(withAckAfter(loadBootstrap(config.metadataLogDir, ports, isNew), config), config)
-    : [];
-  const isRestored = isNew && bootstrap.some(({ kind }) => kind === "RegisterBrokerRecord");
+  const { records, problem: bootstrapProblem } = config.isController
+    ? loadBootstrap(config.metadataLogDir, ports, isNew)
+    : { records: [], problem: null };
+  // Unreadable records may be those of a restore, which an empty controller must not replace unnoticed.
+  const isRestored =
+    isNew && (bootstrapProblem !== null || records.some(({ kind }) => kind === "RegisterBrokerRecord"));
   const toControllers = portsToControllers(ports, config);
   const raft = new RaftNode(
     toControllers,
@@ -171,6 +175,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   let controllerService: ControllerService | null = null;
   if (config.isController) {
     const controllerListeners = (): ListenerConfig[] => listeners.controllerListeners();
+    const bootstrap = withUndoWindow(withAckAfter(records, config), config);
     const parts = { config, clusterId, events, incarnationId, bootstrap, controllerListeners, state };
     controllerService = new ControllerService(ports, parts, raft, loader, channel);
     loader.addPublisher(controllerService);
@@ -231,6 +236,7 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
     wrongAddresses,
     channel,
     controllerService,
+    bootstrapProblem,
     broker,
     scope,
     brokerScope: scopes.broker,

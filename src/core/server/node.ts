@@ -350,7 +350,9 @@ export class HoldfastNode
   onLeading(epoch: number): void {
     this.delay.flush();
     if (this.phase === "closing" || this.phase === "stopped") return;
-    if (this.supportsFeatures()) this.parts?.controllerService?.onLeading(epoch);
+    const problem = this.loader.image.features.metadataVersion === 0 ? this.parts?.bootstrapProblem : null;
+    if (problem) this.fail(problem.message);
+    else if (this.supportsFeatures()) this.parts?.controllerService?.onLeading(epoch);
   }
 
   onResigned(_epoch: number): void {
