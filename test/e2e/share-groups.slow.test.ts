@@ -153,17 +153,34 @@ test("a full disk ends a command with one line", {
   assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\n");
 });
 
-test("`consume --share` skips transaction markers, and aborted records if its group reads only committed ones", async () => {
-  await holdfast("produce jobs e --transactional-id committer");
-  const transaction = new ProducerTransaction(admin, "aborter");
+async function sendInTransaction(value: string): Promise<ProducerTransaction> {
+  const transaction = new ProducerTransaction(admin, `sender of ${value}`);
   const sender = new RecordSender(admin, "jobs", await recordPorts(), 0, { transaction });
   await sender.open();
-  await sender.sendTo(0, [{ key: null, value: Buffer.from("f") }]);
-  await transaction.end(false);
+  await sender.sendTo(0, [{ key: null, value: Buffer.from(value) }]);
+  return transaction;
+}
+
+test("`consume --share` prints aborted records only if both the command and its group read uncommitted ones", async () => {
+  await holdfast("produce jobs e --transactional-id committer");
+  await (await sendInTransaction("f")).end(false);
   await holdfast("produce jobs g");
-  await holdfast("group alter workers share.isolation.level=read_committed");
+  const everything = "--from-beginning --isolation read_uncommitted";
+  await holdfast("group alter strict share.isolation.level=read_committed");
   assert.equal(await holdfast(CONSUME), "a\nb\nc\nd\ne\ng\n");
-  assert.equal(await holdfast("consume jobs --share others --from-beginning"), "a\nb\nc\nd\ne\nf\ng\n");
+  assert.equal(await holdfast(`consume jobs --share strict ${everything}`), "a\nb\nc\nd\ne\ng\n");
+  assert.equal(await holdfast(`consume jobs --share others ${everything}`), "a\nb\nc\nd\ne\nf\ng\n");
+});
+
+test("`consume --share` waits for open transactions, and prints only the one that commits", async () => {
+  const [aborting, committing] = [await sendInTransaction("e"), await sendInTransaction("f")];
+  const { child, ended } = cli.start([...CONSUME.split(" "), "--bootstrap-server", cluster.bootstrapServers]);
+  const lines = Readable.from(createInterface({ input: child.stderr as Readable }));
+  assert.ok(await lines.find((line) => line.startsWith("Waiting for unfinished records")));
+  child.stderr?.resume();
+  await aborting.end(false);
+  await committing.end(true);
+  assert.equal((await ended).stdout, "a\nb\nc\nd\nf\n");
 });
 
 test("the metrics show a share group's members, acknowledgements, records in flight and lag", async (t) => {
@@ -197,7 +214,6 @@ test("commands explain what does not fit a share group", async () => {
   await holdfast("group create billing --topic jobs");
   await assertFails("consume jobs --share billing", /Group billing is not a share group/);
   await assertFails("consume jobs --share workers --partition 0", /--share cannot be combined/);
-  await assertFails("consume jobs --share workers --isolation read_committed", /share\.isolation\.level/);
   await joinWorkers();
   await assertFails("consume jobs --group workers", /Group workers is a share group/);
   await assertFails("group reset workers --topic jobs --to-earliest", /has active members/);

@@ -2,8 +2,6 @@ import { nameOf } from "../../core/base/topic-partition.ts";
 import { Apis } from "../../core/protocol/apis.ts";
 import { ErrorCode, errorName, isRetriable } from "../../core/protocol/errors.ts";
 import type { ShareFetchResponse } from "../../core/protocol/messages/78-share-fetch.ts";
-import { batchBytes, hasBatch, isControl } from "../../core/protocol/records/batch.ts";
-import { RecordCursor } from "../../core/protocol/records/cursor.ts";
 import { type AcknowledgementBatch, AcknowledgeType } from "../../core/shares/acknowledgements.ts";
 import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
 import { needing } from "../access/rights.ts";
@@ -12,8 +10,11 @@ import type { BrokerLink } from "../client/broker-link.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import { UnsupportedFailure } from "../client/kafka-releases.ts";
 import { errorFailure } from "../error-failure.ts";
+import { recordsIn } from "../records/fetch-records.ts";
+import type { Isolation } from "../records/isolation.ts";
 import { EARLIEST, offsetsAt } from "../records/partition-offsets.ts";
 import { type ReadOptions, type ReadRecord, requireTopic } from "../records/record-reader.ts";
+import { type MarkedRecord, markTransactions } from "../records/transaction-states.ts";
 import { describeGroup } from "./group-description.ts";
 import { callCoordinator, committedOffsets } from "./groups.ts";
 import { ShareMember } from "./share-member.ts";
@@ -28,8 +29,10 @@ export interface ShareReadOptions {
   readonly follow: boolean;
   /** Number of records after which to stop. The reader does not lock more than these. */
   readonly maxRecords: number;
+  /** With `read_committed`, the reader accepts aborted records without delivering them, whatever its group's level. */
+  readonly isolation: Isolation;
   readonly prepare?: ReadOptions["prepare"];
-  /** Called once if the reader, without `follow`, waits for records that it cannot get. */
+  /** Called once if the reader waits for an open transaction or, without `follow`, for records that it cannot get. */
   readonly onWaiting?: () => void;
 }
 
@@ -45,6 +48,9 @@ interface Session {
 }
 
 type Fetched = ShareFetchResponse["responses"][number]["partitions"][number];
+
+/** A record that the member has locked. `range` is the index of its range among the response's acquired records. */
+type AcquiredRecord = ReadRecord & { readonly range: number };
 
 const RECORDS_PER_FETCH = 500;
 const FETCH_BYTES = 8 * 1024 * 1024;
@@ -65,13 +71,14 @@ export class ShareReader {
   private readonly topic: string;
   private readonly options: ShareReadOptions;
   private readonly member: ShareMember;
-  private readonly cursor: RecordCursor;
+  private readonly ports: RecordPorts;
   /** Sessions by broker id. */
   private readonly sessions = new Map<number, Session>();
   /** The assigned partitions, by leader. */
   private led = new Map<number, { topicId: string; partitions: { partitionIndex: number }[] }[]>();
   private remaining: number;
   private isStopping = false;
+  private hasReportedWait = false;
   /** Why the latest round of fetches was incomplete; null if it was not. */
   private problem: string | null = null;
 
@@ -80,7 +87,7 @@ export class ShareReader {
     this.topic = topic;
     this.options = options;
     this.member = new ShareMember(admin, group, topic, options.memberId);
-    this.cursor = new RecordCursor(ports.compression);
+    this.ports = ports;
     this.remaining = options.maxRecords;
   }
 
@@ -115,7 +122,6 @@ export class ShareReader {
     const { runtime } = this.admin;
     let progressMs = runtime.wallMs();
     let deliveryMs = progressMs;
-    let { onWaiting } = this.options;
     for (let isIdle = false; !this.isStopping && this.remaining > 0;) {
       if ((await this.member.heartbeatIfDue()) || this.problem !== null) await this.findLeaders();
       const waitMs: number = isIdle ? IDLE_WAIT_MS : 0;
@@ -134,11 +140,15 @@ export class ShareReader {
       if (this.led.size === 0 || this.problem !== null) await runtime.pause(IDLE_WAIT_MS / 2);
       else if (isIdle && waitMs > 0 && !this.options.follow) {
         if (await this.hasGroupFinished()) return;
-        if (runtime.wallMs() - deliveryMs < WAITING_MS) continue;
-        onWaiting?.();
-        onWaiting = undefined;
+        this.reportLongWait(deliveryMs);
       }
     }
+  }
+
+  private reportLongWait(sinceMs: number): void {
+    if (this.hasReportedWait || this.admin.runtime.wallMs() - sinceMs < WAITING_MS) return;
+    this.hasReportedWait = true;
+    this.options.onWaiting?.();
   }
 
   /** A group that has members or another type keeps its offsets. */
@@ -196,7 +206,7 @@ export class ShareReader {
       const partitions = [];
       for (const fetched of response.responses[0]?.partitions ?? []) {
         if (!this.succeeds(fetched.errorCode) || fetched.acquiredRecords.length === 0) continue;
-        const acknowledgementBatches = await this.deliver(fetched, onRecord);
+        const acknowledgementBatches = await this.deliver(leader, fetched, onRecord);
         partitions.push({ partitionIndex: fetched.partitionIndex, acknowledgementBatches });
       }
       if (partitions.length === 0) return 0;
@@ -206,7 +216,8 @@ export class ShareReader {
       if (!this.succeeds(errorCode)) this.sessions.delete(leader);
       return partitions.length;
     } catch (error) {
-      if (!(error instanceof NoResponseFailure)) throw error;
+      if (!(error instanceof Failure)) throw error;
+      if (!(error instanceof NoResponseFailure) && error.code !== "NOT_LEADER_OR_FOLLOWER") throw error;
       this.sessions.delete(leader);
       this.problem = error.message;
       return 0;
@@ -238,32 +249,61 @@ export class ShareReader {
   }
 
   /** Calls `onRecord` for the acquired records, and returns their acknowledgements. */
-  private async deliver(fetched: Fetched, onRecord: OnRecord): Promise<AcknowledgementBatch[]> {
-    const { cursor, topic } = this;
-    const { partitionIndex: partition, acquiredRecords } = fetched;
-    const records = fetched.records ?? new Uint8Array(0);
-    const batches = acquiredRecords.map(({ firstOffset, lastOffset }) => {
+  private async deliver(leader: number, fetched: Fetched, onRecord: OnRecord): Promise<AcknowledgementBatch[]> {
+    const { runtime } = this.admin;
+    const batches = fetched.acquiredRecords.map(({ firstOffset, lastOffset }) => {
       const acknowledgeTypes = new Array<number>(lastOffset - firstOffset + 1).fill(AcknowledgeType.gap);
       return { firstOffset, lastOffset, acknowledgeTypes };
     });
-    let next = 0;
-    for (let at = 0; hasBatch(records, at);) {
-      for (cursor.reset(records, at); !isControl(records, at) && cursor.next();) {
-        const { offset, timestamp, exactTimestamp, key, value, headers } = cursor;
-        while (next < batches.length && batches[next].lastOffset < offset) next++;
-        if (next === batches.length || offset < batches[next].firstOffset) continue;
-        const record = { topic, partition, offset, timestamp, exactTimestamp, key, value, headers };
-        if (this.remaining > 0) await this.options.prepare?.(record);
-        const isHandled = this.remaining > 0 && onRecord(record);
-        const { acknowledgeTypes, firstOffset } = batches[next];
-        acknowledgeTypes[offset - firstOffset] = isHandled ? AcknowledgeType.accept : AcknowledgeType.release;
-        this.remaining = isHandled ? this.remaining - 1 : 0;
-        if (!isHandled) this.released++;
+    const acquired = this.acquiredIn(fetched);
+    let marked = await this.mark(leader, fetched, acquired);
+    for (const [index, record] of acquired.entries()) {
+      // The reader keeps its locks while it waits, because each release would count as a failed delivery.
+      for (const sinceMs = runtime.wallMs(); marked[index].transaction === "undecided" && this.remaining > 0;) {
+        if (this.isStopping) this.remaining = 0;
+        this.reportLongWait(sinceMs);
+        await runtime.pause(IDLE_WAIT_MS);
+        if (await this.member.heartbeatIfDue()) await this.findLeaders();
+        marked = await this.mark(leader, fetched, acquired);
       }
-      if (cursor.flaw !== null) throw new Failure(`${topic}-${partition}: a record batch is damaged: ${cursor.flaw}`);
-      at += batchBytes(records, at);
+      const isFinished = marked[index].transaction === "aborted" || (await this.handle(record, onRecord));
+      const { firstOffset, acknowledgeTypes } = batches[record.range];
+      acknowledgeTypes[record.offset - firstOffset] = isFinished ? AcknowledgeType.accept : AcknowledgeType.release;
     }
     return batches;
+  }
+
+  /** Delivers a record unless the reader has had enough, and returns whether it was handled. */
+  private async handle(record: ReadRecord, onRecord: OnRecord): Promise<boolean> {
+    if (this.remaining > 0) await this.options.prepare?.(record);
+    const isHandled = this.remaining > 0 && onRecord(record);
+    this.remaining = isHandled ? this.remaining - 1 : 0;
+    if (!isHandled) this.released++;
+    return isHandled;
+  }
+
+  private acquiredIn({ partitionIndex: partition, acquiredRecords: ranges, records }: Fetched): AcquiredRecord[] {
+    const { topic } = this;
+    const decoded = recordsIn(records, ranges[0].firstOffset, Number.POSITIVE_INFINITY, this.ports);
+    if (decoded.batchError !== null)
+      throw new Failure(`${topic}-${partition}: a record batch is damaged: ${decoded.batchError}`);
+    let range = 0;
+    return decoded.records.flatMap((record) => {
+      while (range < ranges.length && ranges[range].lastOffset < record.offset) range++;
+      if (range === ranges.length || record.offset < ranges[range].firstOffset) return [];
+      return { ...record, headers: record.headers ?? [], topic, partition, range };
+    });
+  }
+
+  private async mark(
+    broker: number,
+    { partitionIndex: partition, records }: Fetched,
+    acquired: readonly AcquiredRecord[],
+  ): Promise<readonly MarkedRecord<AcquiredRecord>[]> {
+    if (this.options.isolation === "read_uncommitted") return acquired;
+    // A share fetch does not report the last stable offset.
+    const fetched = { partition, records, lastStableOffset: Number.POSITIVE_INFINITY };
+    return markTransactions(this.admin, { broker, topic: this.topic }, fetched, acquired, this.ports);
   }
 
   private async leave(): Promise<void> {

@@ -16,19 +16,19 @@ import type { RecordSource } from "./record-source.ts";
 /** The state of a record's transaction: aborted, or undecided because it, or an earlier one, is still open. */
 export type TransactionState = "aborted" | "undecided";
 
-export type MarkedRecord = FetchedRecord & { readonly transaction?: TransactionState };
+export type MarkedRecord<Fetched = FetchedRecord> = Fetched & { readonly transaction?: TransactionState };
 
 /**
  * Marks the records of a `read_uncommitted` fetch whose transactions are not known to be committed. Only a
  * `read_committed` fetch lists aborted transactions, so their batches are fetched again.
  */
-export async function markTransactions(
+export async function markTransactions<Fetched extends { readonly offset: number }>(
   admin: RecordSource,
   { broker, topic }: { readonly broker: number; readonly topic: string },
-  { partition, records: bytes, lastStableOffset }: FetchedPartition,
-  records: readonly FetchedRecord[],
+  { partition, records: bytes, lastStableOffset }: Pick<FetchedPartition, "partition" | "records" | "lastStableOffset">,
+  records: readonly Fetched[],
   ports: RecordPorts,
-): Promise<readonly MarkedRecord[]> {
+): Promise<readonly MarkedRecord<Fetched>[]> {
   const transactional = batchRanges(bytes, (all, at) => isTransactional(all, at) && !isControl(all, at));
   const offsets = records.map(({ offset }) => offset).filter((offset) => contains(transactional, offset));
   if (bytes === null || offsets.length === 0) return records;

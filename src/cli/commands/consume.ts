@@ -123,7 +123,7 @@ with a constant. It has == != < <= > >=, .includes() .startsWith() .endsWith(), 
 and != is the opposite of ==, so it holds if no item is equal.
 Times are written like "2026-01-31T12:00:00Z". A note counts the records for which a filter cannot tell; they are left out.
 
-Aborted records are skipped. A partition ends at its first open transaction, and a note says so. A share group has its own share.isolation.level.
+Aborted records are skipped. A partition ends at its first open transaction, and a note says so. With --share, the command waits for it.
 The exit code is ${INCOMPLETE_EXIT_CODE} if records may be missing: the filter could not tell, records were deleted before they were read, or a partition
 has no leader, and was read from a replica.
 
@@ -143,10 +143,10 @@ Examples:
     .action(run);
 }
 
-async function run(topic: string, options: ConsumeOptions, command: Command): Promise<void> {
+async function run(topic: string, options: ConsumeOptions): Promise<void> {
   const partitions = options.partition;
   const filter = filterOf(options);
-  checkCombinations(options, command.getOptionValueSource("isolation") !== "default");
+  checkCombinations(options);
   const readers = {
     key: await readerFor("key", options.keyFormat),
     value: await readerFor("value", options.valueFormat),
@@ -237,7 +237,7 @@ async function decoderFor(options: ConsumeOptions): Promise<RecordDecoder | null
 
 const parsePartition = wholeNumber("--partition", 0, 1_000_000);
 
-function checkCombinations(options: ConsumeOptions, isIsolationChosen: boolean): void {
+function checkCombinations(options: ConsumeOptions): void {
   const { offset, group, share, fromBeginning, assignor, last, partition: partitions } = options;
   let problem = "";
   if (offset !== undefined && partitions.length !== 1) problem = "--offset needs exactly one --partition.";
@@ -249,8 +249,6 @@ function checkCombinations(options: ConsumeOptions, isIsolationChosen: boolean):
     problem = "--last cannot be combined with --offset, --from-beginning or --group.";
   else if (share !== undefined && ([offset, group, last].some((each) => each !== undefined) || partitions.length > 0))
     problem = "--share cannot be combined with --group, --partition, --offset or --last.";
-  else if (share !== undefined && isIsolationChosen && options.isolation === "read_committed")
-    problem = `A share group has one isolation level. Set it with \`holdfast group alter ${share} share.isolation.level=read_committed\`.`;
   else if ((group ?? share) !== undefined && hasFilter(options))
     problem = "Filters cannot be combined with --group or --share, because the group would lose the other records.";
   else if (options.until !== undefined && options.follow) problem = "--until and --follow cannot be combined.";
@@ -392,7 +390,7 @@ async function readShared(
   admin: Admin,
   group: string,
   topic: string,
-  { fromBeginning = false, follow = false, maxMessages = Number.POSITIVE_INFINITY }: ConsumeOptions,
+  { fromBeginning = false, follow = false, maxMessages = Number.POSITIVE_INFINITY, isolation }: ConsumeOptions,
   { show, prepare }: Output,
 ): Promise<void> {
   const [{ ShareReader }, { recordPorts }, { requireTopicRight }, { randomUUID }] = await Promise.all([
@@ -407,6 +405,7 @@ async function readShared(
     fromBeginning,
     follow: follow || !fromBeginning,
     maxRecords: maxMessages,
+    isolation,
     prepare,
     onWaiting: () => note("Waiting for unfinished records, which other members or an open transaction hold."),
   });
