@@ -170,7 +170,7 @@ export class ChapterPlayer implements ChapterHost {
   }
 
   /** Advances simulated time until the promise settles. */
-  private async until<T>(promise: Promise<T>): Promise<T> {
+  async until<T>(promise: Promise<T>): Promise<T> {
     let isDone = false;
     const done = promise.finally(() => {
       isDone = true;

@@ -117,55 +117,61 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
   } else await feed.lookAt({ topic, partition });
   announceRun(feed, { topic, partition }, { run, client, acks, bytes: value.length, crc }, request);
   const beganNs = target.runtime.monotonicNs();
-  const outcome = await target.as(
-    client,
-    async (admin) => {
-      const { producerId, producerEpoch } =
-        acks === 0 ? NO_PRODUCER_ID : await initProducerId(admin, target.runtime.wallMs() + DELIVERY_TIMEOUT_MS);
-      const options = { timestamp: target.runtime.wallMs(), producerId, producerEpoch, baseSequence: 0 };
-      const batch = buildBatch(options, [{ key, value }], ports);
-      let problem = "";
-      let attempts = 0;
-      let firstRejectedMs = 0;
-      for (
-        let deadline = target.runtime.wallMs() + DELIVERY_TIMEOUT_MS;
-        target.runtime.wallMs() < deadline;
-        await target.runtime.pause(RETRY_PAUSE_MS)
-      ) {
-        try {
-          const { topics } = await admin.metadata([topic]);
-          const leader = topics[0].partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1;
-          if (leader < 0) {
-            problem = "the partition has no leader";
-            continue;
+  const outcome = await target
+    .as(
+      client,
+      async (admin) => {
+        const { producerId, producerEpoch } =
+          acks === 0 ? NO_PRODUCER_ID : await initProducerId(admin, target.runtime.wallMs() + DELIVERY_TIMEOUT_MS);
+        const options = { timestamp: target.runtime.wallMs(), producerId, producerEpoch, baseSequence: 0 };
+        const batch = buildBatch(options, [{ key, value }], ports);
+        let problem = "";
+        let attempts = 0;
+        let firstRejectedMs = 0;
+        for (
+          let deadline = target.runtime.wallMs() + DELIVERY_TIMEOUT_MS;
+          target.runtime.wallMs() < deadline;
+          await target.runtime.pause(RETRY_PAUSE_MS)
+        ) {
+          try {
+            const { topics } = await admin.metadata([topic]);
+            const leader = topics[0].partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1;
+            if (leader < 0) {
+              problem = "the partition has no leader";
+              continue;
+            }
+            attempts++;
+            const connection = await admin.broker(leader);
+            if (acks === 0) {
+              await produceUnacknowledged(connection, { topic, partition }, batch);
+              return { offset: -1, leader, attempts };
+            }
+            const result = await produceBatch(connection, { topic, partition }, batch, acks);
+            if (result.errorCode === ErrorCode.NONE) return { offset: result.baseOffset, leader, attempts };
+            problem = rejectionReason(result);
+            if (!isRetriable(result.errorCode)) break;
+            if (firstRejectedMs > 0 || !TOO_FEW_REPLICAS_ERRORS.has(result.errorCode)) continue;
+            firstRejectedMs = target.runtime.wallMs();
+            deadline = Math.min(deadline, firstRejectedMs + STANDSTILL_LIMIT_MS);
+            if (feed.source === "events") continue;
+            // Publish the error, because brokers without an event feed report it only to the
+            // producer.
+            const detail = { via: "protocol", client, error: errorName(result.errorCode), acks };
+            feed.add({ broker: leader, kind: "refused", topic, partition, cause: problem, detail });
+          } catch (error) {
+            if (!(error instanceof Failure)) throw error;
+            problem = error.message;
           }
-          attempts++;
-          const connection = await admin.broker(leader);
-          if (acks === 0) {
-            await produceUnacknowledged(connection, { topic, partition }, batch);
-            return { offset: -1, leader, attempts };
-          }
-          const result = await produceBatch(connection, { topic, partition }, batch, acks);
-          if (result.errorCode === ErrorCode.NONE) return { offset: result.baseOffset, leader, attempts };
-          problem = rejectionReason(result);
-          if (!isRetriable(result.errorCode)) break;
-          if (firstRejectedMs > 0 || !TOO_FEW_REPLICAS_ERRORS.has(result.errorCode)) continue;
-          firstRejectedMs = target.runtime.wallMs();
-          deadline = Math.min(deadline, firstRejectedMs + STANDSTILL_LIMIT_MS);
-          if (feed.source === "events") continue;
-          // Publish the error, because brokers without an event feed report it only to the
-          // producer.
-          const detail = { via: "protocol", client, error: errorName(result.errorCode), acks };
-          feed.add({ broker: leader, kind: "refused", topic, partition, cause: problem, detail });
-        } catch (error) {
-          if (!(error instanceof Failure)) throw error;
-          problem = error.message;
         }
-      }
-      return { problem, attempts };
-    },
-    STANDSTILL_LIMIT_MS,
-  );
+        return { problem, attempts };
+      },
+      STANDSTILL_LIMIT_MS,
+    )
+    .catch((error: unknown) => {
+      // The page must also learn of a message that failed before its first attempt.
+      if (!(error instanceof Failure)) throw error;
+      return { problem: error.message.replace(/\.$/, ""), attempts: 0 };
+    });
   const ms = (target.runtime.monotonicNs() - beganNs) / 1e6;
   if ("problem" in outcome) {
     const { problem = "", attempts } = outcome;

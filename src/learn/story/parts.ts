@@ -70,6 +70,10 @@ export interface Fault {
   readonly isrBefore: readonly number[];
   readonly epochBefore: number;
   readonly leaderBefore: number;
+  /** Whether the broker was already down when the record was sent. */
+  readonly isEarlier: boolean;
+  /** Whether the broker has come back. */
+  isOver: boolean;
 }
 
 export interface TrackerStep {

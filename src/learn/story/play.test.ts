@@ -124,7 +124,7 @@ test("the story runs from the first message to the last scene, with one suggeste
       "Partition: Your messages are at positions (offsets) 0 and 1 of partition 0.",
       "Leader: Broker 3, until it was killed. Then broker 1.",
       "Replica: One each on brokers 1, 2 and 3.",
-      "In-sync replicas (ISR): Brokers 1, 2 and 3. While broker 3 was down, it was not one of them.",
+      "In-sync replicas (ISR): Brokers 1, 2 and 3. After its death, broker 3 had to catch up to be one of them.",
       "Acknowledgement: After 3.5 ms, once all in-sync replicas had your message.",
       "High watermark: It is 2: all in-sync replicas have the messages before offset 2.",
       "Controller quorum: A majority of them chose broker 1 as the new leader.",
@@ -235,7 +235,7 @@ test("a broker's recovery is complete when it is in sync, even if another broker
     "Brokers 2 and 3 are down. Choosing a leader takes more than half of the brokers, and too few are running.",
   );
   page.process(3000, 2, "running");
-  assert.equal(page.suggestion, "return: Skip to the end");
+  assert.equal(page.suggestion, "return: Start broker 3");
   page.partition(3500, 1, 2, [1, 2]);
   assert.equal(page.suggestion, "unmoved: Start broker 3");
   assert.match(buildPageTexts(page.play, page.story, page.base).why, /^Broker 3 is still down\. Start it/);

@@ -11,6 +11,7 @@ export interface SentMessage {
   readonly key: string | null;
   readonly bytes: number;
   readonly crc: number;
+  readonly acks: number;
   /** Offset of the message in the log; null until it is known. */
   offset: number | null;
   /**
@@ -44,6 +45,8 @@ export interface ReadResult {
 
 /** An exit of a broker process that occurs after the learner has sent a message. */
 export interface Death {
+  /** Sequence number of the event that reported it. */
+  readonly seq: number;
   readonly broker: number;
   readonly pid: number | null;
   /** Cause of the death as reported by the supervisor, such as "SIGKILL". */
@@ -51,12 +54,24 @@ export interface Death {
   readonly wasLeader: boolean;
   /** Number of messages that had been sent when the broker died. */
   readonly messagesBefore: number;
+  /** Last message that had been acknowledged by then; null if there was none. */
+  readonly message: SentMessage | null;
+  /** The broker that was elected next, if the dead one was the leader; null until then. */
+  successor: number | null;
   /**
    * Time without a leader, in ns. It is 0 if another broker became leader before the death was
    * reported, and null if there is no new leader yet or the dead broker was not the leader.
    */
   leaderlessNs: number | null;
+  /** Whether the last read of `message` came after the death, and returned it. */
   isRead: boolean;
+}
+
+/** What the story is about: a message, and the leader's death that it has to survive. */
+export interface Subject {
+  readonly message: SentMessage;
+  /** null if no leader has died since a message was acknowledged. */
+  readonly death: Death | null;
 }
 
 export type MarkKind = "sent" | "has" | "fetches" | "yes" | "killed" | "noticed" | "leads" | "starts" | "in-sync";
@@ -148,6 +163,17 @@ export class Play {
     return this.deaths.at(-1) ?? null;
   }
 
+  /**
+   * The last death of a leader, with the message that was acknowledged before it. Later messages, and the deaths of
+   * followers, do not change it. Without such a death, or if its message is lost, the subject is the last message.
+   */
+  get subject(): Subject | null {
+    const death = this.deaths.findLast(({ wasLeader }) => wasLeader);
+    if (death?.message && !death.message.isLost && !this.isReplaced(death.message))
+      return { message: death.message, death };
+    return this.last === null ? null : { message: this.last, death: null };
+  }
+
   /** Drops all messages and deaths, but keeps the leader. */
   clear(): void {
     this.messages = [];
@@ -160,7 +186,7 @@ export class Play {
 
   apply(event: ConsoleEvent, story: Story): void {
     const isOwn = event.topic === story.topic && event.partition === story.partition;
-    if (event.kind === "process") this.onProcess(event);
+    if (event.kind === "process") this.onProcess(event, story);
     else if (event.kind === "fenced" && this.period !== null && event.peer === this.period.broker)
       this.mark("noticed", event, event.peer);
     else if (isOwn) this.onPartitionEvent(event, story);
@@ -239,6 +265,7 @@ export class Play {
         break;
       default:
     }
+    if (event.kind === "leader") this.noteSuccessor(story);
   }
 
   /** Records that a broker has appended the page's messages in the offset range [`from`, `to`). */
@@ -288,6 +315,7 @@ export class Play {
       key: detail.key === undefined ? null : String(detail.key),
       bytes: Number(detail.bytes),
       crc: Number(detail.crc),
+      acks: Number(detail.acks),
       offset: null,
       ackDelayNs: null,
       isReplicatedFirst: false,
@@ -322,11 +350,12 @@ export class Play {
     if (message === undefined) return;
     const problem = detail.failed === true ? cause || "no broker responded" : "";
     message.reading = { broker, crc: Number(detail.crc ?? 0), isEqual: detail.equal === true, problem };
-    if (this.death !== null) this.death.isRead = problem === "";
+    for (const death of this.deaths) if (death.message === message) death.isRead = problem === "";
   }
 
-  private onProcess(event: ConsoleEvent): void {
-    const { detail = {}, broker, cause = "" } = event;
+  private onProcess(event: ConsoleEvent, story: Story): void {
+    const { detail = {}, broker, cause = "", seq } = event;
+    if (detail.state === "running" && this.previous?.leader === broker) this.previous = null;
     if (this.messages.length === 0) return;
     if (detail.state === "running") {
       if (this.deaths.some((each) => each.broker === broker)) this.begin("return", broker, "starts", event);
@@ -334,17 +363,35 @@ export class Play {
     }
     if (detail.state === "paused") return;
     const { previous } = this;
-    const isLate = previous?.leader === broker && event.tNs - previous.untilNs < MAX_LATE_DEATH_NS;
+    const isLate =
+      previous?.leader === broker && !story.isr.includes(broker) && event.tNs - previous.untilNs < MAX_LATE_DEATH_NS;
     const wasLeader = this.leader === broker || isLate;
     const pid = detail.pid === null || detail.pid === undefined ? null : Number(detail.pid);
-    const messagesBefore = this.messages.length;
-    this.deaths.push({ broker, pid, cause, wasLeader, messagesBefore, leaderlessNs: null, isRead: false });
+    this.deaths.push({
+      seq,
+      broker,
+      pid,
+      cause,
+      wasLeader,
+      messagesBefore: this.messages.length,
+      message: this.messages.findLast(({ ackDelayNs }) => ackDelayNs !== null) ?? null,
+      successor: null,
+      leaderlessNs: null,
+      isRead: false,
+    });
     const { period } = this;
     const isTogether =
       period?.kind === "death" && period.durationNs === null && event.tNs - period.fromNs < TOGETHER_NS;
     if (isTogether) this.mark("killed", event, broker);
     else this.begin("death", broker, "killed", event);
     if (isLate) this.onNewLeader(Math.max(event.tNs, previous.untilNs), this.leader);
+    if (isLate) this.noteSuccessor(story);
+  }
+
+  /** A dead leader may succeed itself, once it runs again. */
+  private noteSuccessor({ leader, lanes }: Story): void {
+    if (lanes.get(leader)?.state !== "running") return;
+    for (const death of this.deaths) if (death.wasLeader) death.successor ??= leader;
   }
 
   private onLeader({ leader = -1, tNs }: ConsoleEvent): void {

@@ -2,6 +2,7 @@ import type { ConsoleEvent } from "../../console/event.ts";
 import {
   brokerNames,
   type Evidence,
+  type Fault,
   formatBrokerIds,
   formatIds,
   type Lane,
@@ -13,6 +14,8 @@ import type { Story } from "./story.ts";
 /** Updates a story's board with the completed steps, their results and the supporting evidence. */
 export class Progress {
   private readonly story: Story;
+  /** Whether the row of the failure still says that there is no leader. */
+  private lacksLeader = false;
 
   constructor(story: Story) {
     this.story = story;
@@ -68,7 +71,7 @@ export class Progress {
     const isRemovedFromIsr = story.fault !== null && story.isr.length > 0 && !story.isr.includes(story.fault.broker);
     if (event.kind !== "leader" && event.kind !== "isr" && !isRemovedFromIsr) return;
     if (story.run?.offset === null || story.hw <= (story.run?.offset ?? 0) || story.loss !== null) return;
-    const live = story.holders.filter((lane) => story.isUp(lane));
+    const live = story.holders.filter((lane) => story.isUp(lane) && lane.id !== story.fault?.broker);
     if (live.length > 0) story.board.setLight(4, "lit", event, `on ${brokerNames(live).toLowerCase()}`);
     else story.board.setLight(4, "red", event, "no running broker has it");
     this.describeFault(event);
@@ -128,8 +131,13 @@ export class Progress {
     const { story } = this;
     const { fault } = story;
     if (fault === null) return;
-    // Do not change the row after the rows below it have been filled, unless the record was lost.
-    if (story.loss === null && (story.rows[4].light !== "dark" || story.rows[3].seq > fault.seq)) return;
+    // The row is about the time of the failure. Afterwards it changes only if the record is lost, or to name the leader
+    // that could not be elected meanwhile.
+    if (story.loss === null && (fault.isOver || story.rows[4].light !== "dark" || story.rows[3].seq > fault.seq)) {
+      if (event.kind === "leader" && this.lacksLeader)
+        for (const { label, value } of this.describeElection(fault)) story.board.addEvidence(2, label, value);
+      return;
+    }
     const live = story.holders.filter((lane) => story.isUp(lane));
     const wasCommitted = story.run?.offset !== null && story.hw > (story.run?.offset ?? 0);
     const isBad = story.loss !== null || (wasCommitted && live.length === 0);
@@ -144,13 +152,22 @@ export class Progress {
     this.fillRow(2, light, event, story.messageState, explanation, [
       { label: "Broker", value: `${fault.broker}, ${fault.signal}` },
       { label: "ISR", value: `${formatBrokerIds(fault.isrBefore)} → ${formatBrokerIds(story.isr)}` },
-      { label: "Leader", value: `${fault.leaderBefore} → ${story.leader < 0 ? "none" : story.leader}` },
-      { label: "Epoch", value: `${fault.epochBefore} → ${story.epoch}` },
-      ...(story.leaderCause === "" ? [] : [{ label: "Why the leader changed", value: story.leaderCause }]),
-      { label: "Without a leader", value: story.outageText },
+      ...this.describeElection(fault),
       ...(story.isrCause === "" ? [] : [{ label: "Why the ISR changed", value: story.isrCause }]),
       ...extra,
     ]);
     this.updateTracker(2);
+  }
+
+  private describeElection({ leaderBefore, epochBefore }: Fault): Evidence[] {
+    const { story } = this;
+    this.lacksLeader = story.outage?.leaderNs === null;
+    const hasChanged = story.epoch !== epochBefore && story.leaderCause !== "";
+    return [
+      { label: "Leader", value: `${leaderBefore} → ${story.leader < 0 ? "none" : story.leader}` },
+      { label: "Epoch", value: `${epochBefore} → ${story.epoch}` },
+      ...(hasChanged ? [{ label: "Why the leader changed", value: story.leaderCause }] : []),
+      { label: "Without a leader", value: story.outageText },
+    ];
   }
 }

@@ -17,10 +17,17 @@ import { type StoreState, storeAfter } from "./remote-store.ts";
 import { ReturnTracker } from "./returns.ts";
 import { describeEvent } from "./sentences.ts";
 
+/** The one record and the one failure that a story is about, whatever else happens. */
+export interface Focus {
+  readonly run: string;
+  /** Sequence number of the event that reported the failure; null if there is none yet. */
+  readonly faultSeq: number | null;
+}
+
 /**
- * Everything that has happened to one record. The story depends only on events, not on clocks or
- * timers, so the same events always produce the same page, whether they arrive live, are replayed,
- * or come from a file.
+ * Everything that has happened to one record: that of its `Focus`, or else the last one sent.
+ * The story depends only on events, not on clocks or timers, so the same events always produce the
+ * same page, whether they arrive live, are replayed, or come from a file.
  */
 export class Story {
   readonly topic: string;
@@ -81,8 +88,10 @@ export class Story {
   readonly progress = new Progress(this);
   private readonly readTracker = new ReadTracker(this);
   private readonly received = new Set<number>();
+  private readonly focus: Focus | null;
 
-  constructor(base: StoryBase, topic: string, partition: number) {
+  constructor(base: StoryBase, topic: string, partition: number, focus: Focus | null = null) {
+    this.focus = focus;
     this.base = base;
     this.topic = topic;
     this.partition = partition;
@@ -197,7 +206,7 @@ export class Story {
     const lane = event.broker >= 0 && REPLICA_EVENTS.has(event.kind) ? this.lane(event.broker) : null;
     switch (event.kind) {
       case "run":
-        this.begin(event);
+        if (this.focus === null || detail.run === this.focus.run) this.begin(event);
         break;
       case "produce-received":
         if (detail.client === this.run?.client) this.onReceived(event);
@@ -418,7 +427,7 @@ export class Story {
     if (
       this.outage !== null &&
       this.leader >= 0 &&
-      (before !== this.leader || this.leader !== this.fault?.leaderBefore)
+      (before !== this.leader || this.leader !== this.fault?.leaderBefore || this.fault.isOver)
     )
       this.outage.leaderNs ??= Math.max(event.tNs, this.outage.fromNs);
     if (this.fault !== null) this.progress.describeFault(event);
@@ -466,6 +475,7 @@ export class Story {
       this.waitingForMajority.clear();
     if (!this.lanes.has(lane.id)) return;
     if (lane.state === "running") {
+      this.onBack(lane.id);
       this.returnTracker.onReturning(lane.id, event.tNs, before === "paused" ? "it resumed" : "its process started");
       return;
     }
@@ -523,7 +533,14 @@ export class Story {
   private onUnfenced({ tNs }: ConsoleEvent, broker: number): void {
     const lane = this.lanes.get(broker) ?? this.brokersWithoutReplica.get(broker);
     if (lane !== undefined) lane.fenced = false;
+    if (lane !== undefined && this.isUp(lane)) this.onBack(broker);
     if (this.lanes.has(broker)) this.returnTracker.onUnfenced(broker, tNs);
+  }
+
+  /** Ends a broker's failure, so that its next one is not taken for the same. */
+  private onBack(broker: number): void {
+    if (this.fault?.broker === broker) this.fault.isOver = true;
+    if (this.previous?.isr.includes(broker)) this.previous = null;
   }
 
   private onFenced(event: ConsoleEvent, broker: number): void {
@@ -540,16 +557,16 @@ export class Story {
   }
 
   private onFailure(broker: number, signal: string, event: ConsoleEvent): void {
-    if (this.run === null) return;
-    const { previous } = this;
-    // All brokers had recovered from the previous failure, so this failure resets the last rows of
-    // the table.
-    if (this.rows[4].light === "lit") {
+    const { previous, focus, fault } = this;
+    if (this.run === null || event.seq > (focus?.faultSeq ?? event.seq)) return;
+    const known = fault?.broker === broker && !fault.isOver && event.tNs - fault.tNs < SAME_FAULT_NS ? fault : null;
+    // The last rows of the table start again if all brokers had recovered from the previous failure, or if that is not
+    // the one that the story is about.
+    if (this.rows[4].light === "lit" || (focus !== null && known === null)) {
       this.board.darken(3, 2);
       Object.assign(this, { fault: null, outage: null });
       this.readTracker.prepareReread();
     }
-    const known = this.fault?.broker === broker && event.tNs - this.fault.tNs < SAME_FAULT_NS ? this.fault : null;
     const isLate = previous !== null && !this.isr.includes(broker) && previous.isr.includes(broker);
     const isSameFailure = isLate && event.kind !== "run" && Math.abs(event.tNs - previous.tNs) < SAME_FAULT_NS;
     const earlierState = isSameFailure ? previous : null;
@@ -562,6 +579,8 @@ export class Story {
       isrBefore: known?.isrBefore ?? stateBefore.isr,
       epochBefore: known?.epochBefore ?? stateBefore.epoch,
       leaderBefore: known?.leaderBefore ?? stateBefore.leader,
+      isEarlier: event.kind === "run",
+      isOver: false,
     };
     // Without an event feed, a failure is detected only when the broker is fenced, so the time of
     // the broker's death is unknown.
@@ -579,6 +598,7 @@ export class Story {
 
   /** Text that gives the time without a leader, or the reason why that time is unknown or zero. */
   get outageText(): string {
+    if (this.outage === null && this.fault?.isEarlier) return "none since the record was sent";
     if (this.outage === null)
       return this.fault?.broker === this.fault?.leaderBefore
         ? "unknown: without an event feed, a failure shows only when the broker is fenced"

@@ -122,20 +122,38 @@ function sceneTexts(play: Play, story: Story, base: StoryBase): SceneTexts {
   const canTakeOver = story.isMajority(story.allBrokers.filter((lane) => story.isReady(lane)).length - 1);
   const facts: SceneFacts = { play, story, base, last, leader, down: story.downBrokers, canBreak, canTakeOver };
   if (story.loss !== null) return lostTexts(facts);
-  if (last.ackDelayNs === null) return last.rejection === "" ? travellingTexts(facts) : rejectedTexts(facts);
+  if (last.ackDelayNs === null && last.acks === 0) return UNACKNOWLEDGED_TEXTS;
+  const { message = last, death: decisive = null } = play.subject ?? {};
+  // Once all brokers are back, a later message that failed no longer holds up the story.
+  const isPassedOver = last.isGivenUp && decisive !== null && facts.down.length === 0;
+  if (last.ackDelayNs === null && !isPassedOver)
+    return last.rejection === "" ? travellingTexts(facts) : rejectedTexts(facts);
   const { death, period } = play;
   if (death === null) return breakTexts(facts);
-  const isReturning = period?.kind === "return" && period.durationNs === null;
-  if (isReturning) return returningTexts(facts, period.broker);
+  if (period?.kind === "return" && period.durationNs === null) return returningTexts(facts, period.broker);
   if (leader === null) return leaderlessTexts(facts, death);
-  if (death.wasLeader && !death.isRead) return readTexts(facts, death);
-  if (facts.down.length > 0) return death.wasLeader ? keptTexts(facts, death) : followerDownTexts(facts, death);
-  return play.deaths.some((each) => each.wasLeader && each.isRead) ? endTexts(facts) : breakTexts(facts);
+  if (facts.down.length > 0 && death !== decisive) return brokerDownTexts(facts, death);
+  if (decisive === null) return breakTexts(facts);
+  if (!decisive.isRead) return readTexts(facts, message, decisive);
+  if (facts.down.length > 0) return keptTexts(facts, decisive);
+  const behind = story.replicaBrokers.find((lane) => !story.isReady(lane));
+  return behind === undefined ? endTexts(facts, message) : returningTexts(facts, behind.id);
 }
+
+function stoppedBrokers(story: Story): Lane[] {
+  return story.allBrokers.filter(({ state }) => state !== "running" && state !== "unknown");
+}
+
+const UNACKNOWLEDGED_TEXTS: SceneTexts = {
+  scene: "refused",
+  heading: "It was not acknowledged.",
+  why: "You sent it with acks=0, so no broker responds. Without an acknowledgement, do not count on it being stored.",
+  next: { do: "again", label: "Start over" },
+};
 
 function writingTexts(story: Story, base: StoryBase, canBreak: boolean): SceneTexts {
   const count = base.brokers.length;
-  const down = canBreak ? story.allBrokers.filter(({ state }) => state !== "running" && state !== "unknown") : [];
+  const down = canBreak ? stoppedBrokers(story) : [];
   const keepers =
     count > 3 ? "Three of these will each keep" : `Each of these ${numberWord(count).toLowerCase()} keeps`;
   const stores = count === 1 ? "There is only one here." : `${keepers} a copy, called a replica.`;
@@ -176,7 +194,7 @@ function rejectedTexts(facts: SceneFacts): SceneTexts {
     scene: "refused",
     heading: last.isGivenUp ? "It was not acknowledged." : "Not acknowledged yet: a replica is missing.",
     why: `${numberWord(needed)} in-sync replica${needed === 1 ? "" : "s"} must have it. ${running}. Without an acknowledgement, do not count on it being stored.`,
-    next: startButtonFor(facts, down[0]) ?? { do: "again", label: "Send it again" },
+    next: startButtonFor(facts) ?? { do: "again", label: "Send it again" },
     alternatives: last.isGivenUp && down.length > 0 ? [{ do: "again", label: "Send it again" }] : [],
   };
 }
@@ -309,8 +327,9 @@ function leaderlessTexts(facts: SceneFacts, death: Death): SceneTexts {
   const { story, base } = facts;
   const down = story.allBrokers.filter((lane) => !story.isUp(lane));
   const isMajorityGone = !story.isMajority(base.brokers.length - down.length);
-  const live = story.holders.filter((lane) => story.isUp(lane));
-  if (!isMajorityGone && live.length > 0) {
+  const live = story.holders.filter((lane) => story.isUp(lane) && !story.waitingForMajority.has(lane.id));
+  const isWaiting = story.leader < 0 && stoppedBrokers(story).length > 0;
+  if (!isMajorityGone && live.length > 0 && !isWaiting) {
     return {
       scene: "elect",
       heading: `Broker ${death.broker} is down. Which broker becomes leader?`,
@@ -319,29 +338,31 @@ function leaderlessTexts(facts: SceneFacts, death: Death): SceneTexts {
     };
   }
   const all = down.length === base.brokers.length;
+  const isReadable = live.length > 0 && !isWaiting;
   const outage = all ? "All brokers are down." : `${brokerNames(down)} ${down.length === 1 ? "is" : "are"} down.`;
   return {
     scene: "stuck",
     heading: `${outage} There is no leader.`,
     why: all
       ? "Your message is not lost: it is still on their disks."
-      : live.length > 0
+      : isReadable
         ? "Your message can still be read. But choosing a new leader takes more than half of the brokers."
         : "Your message is not lost: it is still on the disk of a broker that is down.",
-    next: startButtonFor(facts, facts.down[0] ?? down[0]),
-    alternatives: live.length > 0 ? [{ do: "read", label: "or read it from the remaining replica" }] : [],
+    next: startButtonFor(facts),
+    alternatives: isReadable ? [{ do: "read", label: "or read it from the remaining replica" }] : [],
   };
 }
 
-function readTexts({ last, story, play }: SceneFacts, death: Death): SceneTexts {
-  const problem = last.reading?.problem ?? "";
-  const isTried = problem !== "" && play.death === death;
+function readTexts({ story }: SceneFacts, message: SentMessage, death: Death): SceneTexts {
+  const problem = message.reading?.problem ?? "";
+  const isTried = problem !== "";
+  const role = story.leader === death.broker ? "the leader again" : "the new leader";
   return {
     scene: "read",
     heading: isTried ? "No broker has returned it yet." : "Is your message still there?",
     why: isTried
       ? `${problem}${problem.endsWith(".") ? "" : "."} Try again.`
-      : `Broker ${story.leader} is the new leader. Read your message from it.`,
+      : `Broker ${story.leader} is ${role}. Read your message from it.`,
     next: { do: "read", label: "Read it back" },
     highlight: leaderlessHighlight(death),
   };
@@ -351,7 +372,7 @@ function keptTexts(facts: SceneFacts, death: Death): SceneTexts {
   const { play, last, down, story } = facts;
   const hasSentMore = play.messages.length > death.messagesBefore;
   const [first] = down;
-  const start = startButtonFor(facts, first);
+  const start = startButtonFor(facts);
   if (hasSentMore) {
     const holders = story.holders.filter((lane) => story.isUp(lane));
     return {
@@ -391,23 +412,26 @@ function readEndTexts(facts: SceneFacts, { broker, isEqual }: ReadResult): Scene
   };
 }
 
-function followerDownTexts(facts: SceneFacts, death: Death): SceneTexts {
+function brokerDownTexts(facts: SceneFacts, death: Death): SceneTexts {
   const { story, down } = facts;
   const [first] = down;
   const isAlone = down.length === 1;
-  const what = first.id === death.broker ? "was a follower" : "is still down";
+  const what = first.id === death.broker && !death.wasLeader ? "was a follower" : "is still down";
   return {
     scene: "unmoved",
     heading: isAlone ? "Nothing stopped." : downText(down),
     why: isAlone
       ? `Broker ${first.id} ${what}. Start it, then kill the leader.`
       : reasonToStart(story, story.allBrokers.length - down.length),
-    next: startButtonFor(facts, first),
+    next: startButtonFor(facts),
     alternatives: [{ do: "more", label: "or send one more first" }],
   };
 }
 
-function returningTexts({ play, story }: SceneFacts, broker: number): SceneTexts {
+function returningTexts(facts: SceneFacts, broker: number): SceneTexts {
+  const { play, story } = facts;
+  // The broker may be unable to catch up before the others run too.
+  const start = stoppedBrokers(story).length > 0 ? startButtonFor(facts) : null;
   const missed = countMissedMessages(play, broker);
   const what =
     missed === 0
@@ -418,25 +442,23 @@ function returningTexts({ play, story }: SceneFacts, broker: number): SceneTexts
     scene: "return",
     heading: isUp ? `Broker ${broker} is back. ${what}` : `Broker ${broker} is starting.`,
     why: "It copies any messages that it missed. Then it is in sync, and may become leader again.",
-    next: { do: "skip", label: "Skip to the end" },
+    next: start ?? { do: "skip", label: "Skip to the end" },
   };
 }
 
-function endTexts({ play, canBreak }: SceneFacts): SceneTexts {
-  const message = play.lastRead;
+function endTexts({ canBreak }: SceneFacts, message: SentMessage): SceneTexts {
   const onwards = canBreak ? nextOnPath(FIRST_SCENE, false) : undefined;
   return {
     scene: "end",
     heading:
-      message?.reading?.isEqual === false
+      message.reading?.isEqual === false
         ? "It came back changed."
-        : message?.isReplicatedFirst === true
+        : message.isReplicatedFirst
           ? "It survived. Here is how."
           : "It survived this time.",
-    why:
-      message?.isReplicatedFirst === true
-        ? "Your message was copied to other brokers before it was acknowledged."
-        : "But it was acknowledged when only one broker had it, so it could have been lost.",
+    why: message.isReplicatedFirst
+      ? "Your message was copied to other brokers before it was acknowledged."
+      : "But it was acknowledged when only one broker had it, so it could have been lost.",
     next: { do: "quiz", label: "Take the quiz" },
     alternatives: [
       ...(onwards === undefined
@@ -470,9 +492,11 @@ function violationTexts({ promise, found }: NonNullable<Story["violation"]>): Sc
   };
 }
 
-function startButtonFor({ canBreak }: SceneFacts, lane: Lane | undefined): PageAction | null {
-  if (!canBreak || lane === undefined) return null;
-  return { do: "start", broker: lane.id, label: `Start broker ${lane.id}` };
+/** Returns a button for a broker that is down, preferably one that is not already starting and has a replica. */
+function startButtonFor({ canBreak, story, down }: SceneFacts): PageAction | null {
+  const stopped = stoppedBrokers(story);
+  const lane = down.find((each) => stopped.includes(each)) ?? stopped.at(0) ?? down.at(0);
+  return canBreak && lane !== undefined ? repairButtonFor(lane) : null;
 }
 
 /**

@@ -29,12 +29,12 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
   const { topic, partition, leader, hw } = story;
   const stored = play.messages.filter(({ offset }) => offset !== null);
   const count = stored.length;
-  const death = play.deaths.findLast(({ wasLeader }) => wasLeader);
+  const { message, death = null } = play.subject ?? {};
+  const successor = death?.successor ?? leader;
   const lanes = story.replicaBrokers;
   const inSync = lanes.filter(({ id }) => story.isr.includes(id));
-  const [first] = stored;
-  const copied = first?.isReplicatedFirst === true;
-  const after = first?.ackDelayNs ? `After ${duration(first.ackDelayNs)}, once` : "Once";
+  const copied = message?.isReplicatedFirst === true;
+  const after = message?.ackDelayNs ? `After ${duration(message.ackDelayNs)}, once` : "Once";
   const offsets = stored.map(({ offset }) => offset).join(count === 2 ? " and " : ", ");
   return [
     {
@@ -54,11 +54,11 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
       name: "Leader",
       meaning: "the broker that receives new messages",
       here:
-        death === undefined
+        death === null
           ? `Broker ${leader}.`
-          : death.broker === leader
-            ? `Broker ${leader}, before and after it was killed.`
-            : `Broker ${death.broker}, until it was killed. Then broker ${leader}.`,
+          : death.broker === successor
+            ? `Broker ${successor}, before and after it was killed.`
+            : `Broker ${death.broker}, until it was killed. Then broker ${successor}.`,
     },
     {
       id: "replica",
@@ -71,7 +71,7 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
       id: "isr",
       name: "In-sync replicas (ISR)",
       meaning: "replicas that are up to date",
-      here: `${brokerNames(inSync)}.${death === undefined ? "" : ` While broker ${death.broker} was down, it was not one of them.`}`,
+      here: `${brokerNames(inSync)}.${death === null ? "" : ` After its death, broker ${death.broker} had to catch up to be one of them.`}`,
     },
     {
       id: "acknowledgement",
@@ -93,9 +93,9 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
       name: "Controller quorum",
       meaning: "the controllers, which choose leaders",
       here:
-        death === undefined
+        death === null
           ? "A majority of them must agree."
-          : `A majority of them chose broker ${leader} as the new leader.`,
+          : `A majority of them chose broker ${successor} as the new leader.`,
     },
   ];
 }

@@ -19,6 +19,7 @@ import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
 import { lessonTopicName, movesOf } from "../../chapters/chapter";
 import { findChapter, isPlayable } from "../../chapters/chapters";
 import { OPENING } from "../../chapters/path";
+import { retell } from "../../story/retell";
 import type { PageAction } from "../../story/telling";
 import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "../engine/actions";
 import {
@@ -134,27 +135,30 @@ function StoryPage() {
     await doing.catch((problem: unknown) => setErrors({ [part]: problem }));
   }, []);
 
-  const sendMessage = useCallback(async () => {
-    if (sending) return;
-    setSending(true);
-    setErrors(NO_ERRORS);
-    setAnswer("");
-    const wasLive = store.feed === "live";
-    try {
-      const result = await send(store, value, acks);
-      setAnswer(
-        result.offset === null
-          ? "Sent. With acks=0 there is no response, so only the events show what happened."
-          : wasLive || store.feed === "live"
-            ? `Acknowledged at offset ${result.offset}, ${result.ms.toFixed(1)} ms after the producer sent it.`
-            : `The producer got offset ${result.offset}. The event feed is down, so the page cannot show what happened.`,
-      );
-    } catch (problem) {
-      setErrors({ run: problem });
-    } finally {
-      setSending(false);
-    }
-  }, [store, value, acks, sending]);
+  const sendMessage = useCallback(
+    async (acks: Acks) => {
+      if (sending) return;
+      setSending(true);
+      setErrors(NO_ERRORS);
+      setAnswer("");
+      const wasLive = store.feed === "live";
+      try {
+        const result = await send(store, value, acks);
+        setAnswer(
+          result.offset === null
+            ? "Sent. With acks=0 there is no response, so only the events show what happened."
+            : wasLive || store.feed === "live"
+              ? `Acknowledged at offset ${result.offset}, ${result.ms.toFixed(1)} ms after the producer sent it.`
+              : `The producer got offset ${result.offset}. The event feed is down, so the page cannot show what happened.`,
+        );
+      } catch (problem) {
+        setErrors({ run: problem });
+      } finally {
+        setSending(false);
+      }
+    },
+    [store, value, sending],
+  );
 
   const breakBroker = useCallback(
     (verb: string, broker: number | null) =>
@@ -178,7 +182,7 @@ function StoryPage() {
     const move = next.do === "move" ? movesOf(played?.step ?? null)[next.index] : undefined;
     // The page may be reloaded before it has shown the broker's death.
     if (next.do === "kill" && isStory) rememberKilled([next.broker]);
-    if (next.do === "send") await sendMessage();
+    if (next.do === "send") await sendMessage(-1);
     else if (next.do === "kill") await breakBroker("kill", next.broker);
     else if (next.do === "start") await breakBroker("restart", next.broker);
     else if (next.do === "heal") await breakBroker("heal", next.broker);
@@ -203,7 +207,7 @@ function StoryPage() {
       store.startOver();
     } else if (next.do === "read") {
       setReading(true);
-      await runAndReport(read(store), "read");
+      await runAndReport(read(store, store.play.subject?.message), "read");
       setReading(false);
     }
   };
@@ -224,7 +228,7 @@ function StoryPage() {
         if (key === "p") store.playAgain();
         else if (key === "Escape") store.skip();
         else return;
-      } else if (key === "s") void sendMessage();
+      } else if (key === "s") void sendMessage(acks);
       else if (key >= "1" && key <= "9") setSelected(Number(key));
       else if (key === "k" && selected !== null) void breakBroker("kill", selected);
       else if (key === "r" && selected !== null) void breakBroker("restart", selected);
@@ -236,9 +240,11 @@ function StoryPage() {
     };
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
-  }, [hasLetterKeys, panel, openPanel, navigate, sendMessage, selected, store, breakBroker]);
+  }, [hasLetterKeys, panel, openPanel, navigate, sendMessage, acks, selected, store, breakBroker]);
 
   const { story, base } = store;
+  const told =
+    story === null || panel !== null || store.chapter !== null ? null : retell(story, store.play, store.events);
   // Until the chapter has its topic, the stage's button would act on the previous topic.
   const isOpening = chapter !== null && store.chapter === null && store.topic !== lessonTopicName(chapter.id);
   return (
@@ -274,7 +280,7 @@ function StoryPage() {
             sending={sending}
             answer={answer}
             errors={errors}
-            onRun={() => void sendMessage()}
+            onRun={() => void sendMessage(acks)}
             onFault={(verb, broker) => void breakBroker(verb, broker)}
             onMinInsync={(each) => void runAndReport(setMinInsync(each))}
             onLocationChange={go}
@@ -317,8 +323,8 @@ function StoryPage() {
           onMessage={setValue}
           busy={sending ? "send" : isReading ? "read" : null}
           problem={Object.values(errors).map(describeError).join(" ")}
-          board={<LiveBoard story={store.play.last === null ? null : story} />}
-          recap={<Recap story={story} base={base} />}
+          board={<LiveBoard story={told} />}
+          recap={told === null ? null : <Recap story={told} base={base} />}
           onAction={(next) => void act(next)}
         />
       )}

@@ -2,6 +2,7 @@ import type { StoryBase } from "../../../console/event";
 import { useMedia } from "../../../console/web/ui/media";
 import { Copy, Scroller } from "../../../console/web/ui/parts";
 import { listIds } from "../../story/parts";
+import { describeFailure } from "../../story/retell";
 import type { Story } from "../../story/story";
 import { SendLine } from "../parts/send-line";
 import { Card } from "./card";
@@ -51,7 +52,7 @@ export function KeyMoments({
   hasLab = true,
 }: LearnProps & { readonly base: StoryBase; readonly hasLab?: boolean }) {
   const isNarrow = useMedia("(max-width: 640px)");
-  const { run, fault } = story;
+  const { run } = story;
   const where = run === null || run.offset === null ? null : `offset ${run.offset} of the topic “${story.topic}”`;
   const holders = story.holders.map((lane) => lane.id);
   const min = base.view?.minInsync ?? -1;
@@ -60,7 +61,9 @@ export function KeyMoments({
       <details open={!isNarrow}>
         <summary>Why does the message survive when a broker fails?</summary>
         <p>
-          It was copied to other brokers before it was acknowledged.{" "}
+          {run === null || run.acks === -1
+            ? "It was copied to other brokers before it was acknowledged."
+            : `It survives only if another broker has copied it in time. With acks=${run.acks}, nobody waits for that.`}{" "}
           {where === null || holders.length === 0
             ? ""
             : `Yours is at ${where}, on broker${holders.length === 1 ? "" : "s"} ${listIds(holders)}.`}{" "}
@@ -88,10 +91,7 @@ export function KeyMoments({
           {base.view === null
             ? "Each replica is a complete copy of the partition's log."
             : `This partition has ${base.view.replicas.length} replicas, on brokers ${listIds(base.view.replicas)}. With the safest setting, acks=all, the leader acknowledges a message only after every in-sync replica has it. ${min > 1 ? `If fewer than ${min} replicas are in sync, it rejects the message.` : ""}`}{" "}
-          {fault === null
-            ? "If one fails, another in-sync replica takes over."
-            : `Broker ${fault.broker}, ${fault.broker === fault.leaderBefore ? "the leader" : "a follower"}, failed. Now ${story.leader < 0 ? "there is no leader" : `broker ${story.leader} is the leader`}. Time without a leader: ${story.outageText}.`}{" "}
-          See <RowLink step={2} />.
+          {describeFailure(story)} See <RowLink step={2} />.
         </p>
       </details>
     </Card>

@@ -10,12 +10,19 @@ import { Outcome } from "./predictions";
 /** A question with a hint, and the row of the process table that answers it. */
 type QuizQuestion = Question & { hint: string; row: number };
 
+/** Returns the index of the first question's right answer, which depends on how many brokers the learner killed. */
+function brokerStatusAnswer(status: string): number {
+  if (status === "" || status.startsWith("One broker down")) return 0;
+  if (status === "All brokers up") return 1;
+  return status === "All brokers down" ? 2 : 3;
+}
+
 const questionsAbout = (story: BoardView): readonly QuizQuestion[] => [
   {
     ask: "What is the broker status in row 3 of the process table?",
     answers: choices(
       ["One broker down", "All brokers up", "All brokers down", "Some brokers down"],
-      0,
+      brokerStatusAnswer(story.rows[2].brokers),
       story.rows[2].light === "dark"
         ? "One broker fails in that row. Kill one to see it in the table."
         : `In your run: ${story.rows[2].brokers}.`,

@@ -1,4 +1,5 @@
 import { backend } from "../../../console/web/ui/backend";
+import type { SentMessage } from "../../story/play";
 import type { StoryStore } from "./store";
 
 /** Name of the page's own topic with three replicas. */
@@ -56,8 +57,9 @@ export async function send(store: StoryStore, value: string, acks: Acks): Promis
   return store.command<SendResult>("/api/run", { run: backend.nameRun(), topic, partition, value, key: null, acks });
 }
 
-export function read(store: StoryStore): Promise<ReadResult> {
-  return store.command<ReadResult>("/api/read", readRequest(store));
+/** Reads a message back: by default, the last one. */
+export function read(store: StoryStore, message?: SentMessage): Promise<ReadResult> {
+  return store.command<ReadResult>("/api/read", readRequest(store, message));
 }
 
 export function readFromEach(store: StoryStore): Promise<{ copies: readonly ReplicaReadResult[] }> {
@@ -71,8 +73,8 @@ export function injectFault(store: StoryStore, verb: string, broker: number | nu
   return store.command("/api/fault", { verb, broker });
 }
 
-function readRequest(store: StoryStore): object {
-  const run = store.story?.run;
+function readRequest(store: StoryStore, message?: SentMessage): object {
+  const run = message === undefined ? store.story?.run : { ...message, id: message.run };
   if (run === null || run === undefined || run.offset === null) throw new Error("Send a message first.");
   return { run: run.id, topic: store.topic, partition: store.partition, offset: run.offset, sentCrc: run.crc };
 }

@@ -25,12 +25,11 @@ export const HEADING = "Holdfast kept this:";
 export const REPLAY_TEXT = "See it happen again, event by event:";
 
 export function buildReceipt(play: Play): Receipt {
-  const message = play.lastRead ?? play.last;
-  const death = play.deaths.findLast((each) => each.wasLeader) ?? play.death;
+  const { message = null, death = null } = play.subject ?? {};
   const lines: Line[] = [];
   if (death !== null) {
     lines.push({ name: "killed", value: `broker ${death.broker}`, broker: death.broker });
-    lines.push({ name: "which was", value: death.wasLeader ? "the leader" : "a follower" });
+    lines.push({ name: "which was", value: "the leader" });
     if (death.pid !== null && death.cause === "SIGKILL") lines.push({ name: "by", value: `kill -9 ${death.pid}` });
     if (death.leaderlessNs) lines.push({ name: "no leader for", value: timeText(death.leaderlessNs) });
   }
