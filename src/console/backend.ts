@@ -1,3 +1,4 @@
+import type { Attempt } from "./attempts.ts";
 import type { ConsoleEvent, Hello } from "./event.ts";
 import type { MomentRuns } from "./moments.ts";
 
@@ -28,7 +29,8 @@ export interface Backend {
    */
   readonly moments: MomentRuns | null;
   ask(path: string): Promise<Response>;
-  command(path: string, body: unknown): Promise<Response>;
+  /** Sends a POST request. Further attempts at the same change get the response to the first. */
+  command(path: string, body: unknown, attempt?: Attempt): Promise<Response>;
   /** Opens an event stream. Returns a function that closes it. */
   watch(path: string, watcher: Watcher): () => void;
   /** Returns the brokers' current time, in ms since 1970. The value may be fractional. */

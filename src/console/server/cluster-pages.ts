@@ -14,6 +14,7 @@ import { ConsoleFeed } from "./feed/feed.ts";
 import { ProcessHistory } from "./feed/process-history.ts";
 import { type GuardOptions, guard } from "./guard.ts";
 import { HistoryRecorder } from "./history-recorder.ts";
+import { recognizeRepeats } from "./routes/repeated-requests.ts";
 import { addRoutes } from "./routes/routes.ts";
 import { addServiceRoutes } from "./routes/service-routes.ts";
 import type { Target } from "./target.ts";
@@ -67,6 +68,7 @@ export class ClusterPages {
     this.scratch = new Scratch(target);
     const { app, feed, scratch } = this;
     app.use(guard(options.guard));
+    app.post("*", recognizeRepeats(target));
     before(app);
     app.get("/api/events", (context) => eventStream(context, feed));
     const cluster = {

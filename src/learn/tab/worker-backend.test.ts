@@ -172,3 +172,11 @@ test("each request for a separate run gets its own result or error", async () =>
   assert.equal((await way).leader, 3);
   await assert.rejects(again, /It broke\./);
 });
+
+test("a repeated change reaches the worker once, and each attempt gets its response", async () => {
+  const { sent, backend, answer } = connectBackend();
+  const attempts = [0, 5].map((ageMs) => backend.command("/api/topics", { name: "a" }, { id: "one", ageMs }));
+  assert.equal(sent.filter(({ type }) => type === "do").length, 1);
+  answer({ type: "answer", id: 1, status: 200, body: { name: "a" } });
+  for (const response of attempts) assert.deepEqual(await (await response).json(), { name: "a" });
+});

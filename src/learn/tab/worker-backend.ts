@@ -1,3 +1,4 @@
+import { type Attempt, Attempts } from "../../console/attempts.ts";
 import type { Backend, Watcher } from "../../console/backend.ts";
 import type { MomentRuns } from "../../console/moments.ts";
 import { READ_ONLY_POSTS } from "../../console/shapes.ts";
@@ -82,6 +83,7 @@ export class WorkerBackend implements Backend {
   private readonly watchers = new Map<number, Watcher>();
   /** Ids of the pending requests that are commands. */
   private readonly commands = new Set<number>();
+  private readonly attempts = new Attempts(() => performance.now());
   private lastId = 0;
   /**
    * Number of producer runs named so far, including those in the script. Runs are named by this
@@ -176,7 +178,9 @@ export class WorkerBackend implements Backend {
     return this.request(id, { type: "ask", id, path });
   }
 
-  command(path: string, body: unknown): Promise<Response> {
+  command(path: string, body: unknown, attempt?: Attempt): Promise<Response> {
+    // A repeated request must not reach the worker, where it would become part of the run's script.
+    if (attempt !== undefined) return this.attempts.once(attempt, () => this.command(path, body));
     // The first page always creates its topic, but a run that is about to be shown already contains
     // this command.
     if (this.showUntil !== null && this.run.script.some((each) => each.path === path && TOPIC_COMMANDS.has(path)))

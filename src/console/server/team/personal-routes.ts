@@ -1,4 +1,4 @@
-import { Hono } from "hono";
+import { Hono, type MiddlewareHandler } from "hono";
 import { bodyLimit } from "hono/body-limit";
 import { DeniedFailure, isDenial, onCluster } from "../../../admin/access/rights.ts";
 import { DenialMemory } from "../../../admin/client/denial-memory.ts";
@@ -16,6 +16,7 @@ import type { ConsoleFeed } from "../feed/feed.ts";
 import { ProcessHistory } from "../feed/process-history.ts";
 import type { HistoryRecorder } from "../history-recorder.ts";
 import { LastKnown } from "../last-known.ts";
+import { recognizeRepeats } from "../routes/repeated-requests.ts";
 import { addRoutes } from "../routes/routes.ts";
 import { addServiceRoutes } from "../routes/service-routes.ts";
 import { Target } from "../target.ts";
@@ -72,6 +73,8 @@ export class PersonalRoutes {
   private readonly target: Target;
   private readonly rights: KnownRights;
   private readonly feed: PersonalFeed;
+  /** Outlasts the memory, so that a change is not made again after a right was lost. */
+  private readonly repeats: MiddlewareHandler;
   private memory: Memory;
   private renewal = Promise.resolve();
   private lastRefresh: Promise<unknown> = Promise.resolve();
@@ -85,6 +88,7 @@ export class PersonalRoutes {
     this.observer = observer;
     this.target = new Target(bootstrapServers, null, readOnly, [], runtime, COMMAND_CONFIG_PLACEHOLDER);
     this.target.guide = shared.target;
+    this.repeats = recognizeRepeats(this.target);
     this.rights = new KnownRights(this.target, () => {
       this.memory = this.createMemory();
       observer.onRefreshDue();
@@ -156,7 +160,7 @@ export class PersonalRoutes {
       // Some routes leave out what was denied, and not every denial names its right.
       if (isDenial(context.error) || denials.count > count) this.observer.onRefreshDue();
     });
-    app.post("*", limitBody, (context, next) => {
+    app.post("*", limitBody, this.repeats, (context, next) => {
       // A change must not fail because of a denial that an administrator has lifted since.
       if (!READ_ONLY_POSTS.has(context.req.path)) denials.clear();
       return next();

@@ -1,8 +1,7 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { type AclPreset, presetGrants } from "../../../admin/access/acl-presets";
 import type { Acl } from "../../shapes";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { Dialog, DialogForm, FieldError, findFieldError } from "../ui/parts";
 import { aclOptions, presetOptions, RESOURCE_TYPES } from "./acl-options";
@@ -34,7 +33,6 @@ interface CreateAclDialogProps {
 
 /** Renders a dialog for creating an ACL, or all those that a producer or consumer needs. */
 export function CreateAclDialog({ initial = {}, onClose }: CreateAclDialogProps) {
-  const client = useQueryClient();
   const [principal, setPrincipal] = useState("User:");
   const [permission, setPermission] = useState("allow");
   const [operation, setOperation] = useState(initial.operation ?? "read");
@@ -47,19 +45,17 @@ export function CreateAclDialog({ initial = {}, onClose }: CreateAclDialogProps)
   const resourceName = resourceType === "cluster" ? "kafka-cluster" : name;
   const acl = { principal, permission, operation, resourceType, resourceName, patternType, host: "*" };
   const grants = preset === null ? [] : presetGrants(preset, names);
-  const work = useMutation({
-    mutationFn: async () => {
+  const work = useChange(
+    async (send) => {
       let created: { readonly note?: string } = {};
       for (const each of preset === null ? [acl] : grants.map((grant) => ({ ...acl, ...grant, permission: "allow" })))
-        created = await command("/api/acls", each);
+        created = await send("/api/acls", each);
       return created;
     },
-    onSuccess: async ({ note }) => {
-      await client.invalidateQueries({ queryKey: ["acls"] });
-      await client.invalidateQueries({ queryKey: ["resource-access"] });
+    ({ note }) => {
       if (note === undefined) onClose();
     },
-  });
+  );
   if (work.data?.note !== undefined)
     return (
       <Dialog title="Created, but without effect" onClose={onClose}>

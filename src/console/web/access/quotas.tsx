@@ -1,7 +1,8 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import type { QuotaChange, QuotaClient, QuotaReport, QuotasReport } from "../../shapes";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, DialogForm, ErrorNote, FieldError, findFieldError, formatBytes } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
@@ -180,12 +181,5 @@ function RemoveQuotaDialog({ limit, onClose }: { limit: Limit; onClose(): void }
 }
 
 function useQuotaChange(clients: readonly QuotaClient[], limits: readonly QuotaChange[], onDone: () => void) {
-  const client = useQueryClient();
-  return useMutation({
-    mutationFn: () => command("/api/quotas", { clients, limits }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["quotas"] });
-      onDone();
-    },
-  });
+  return useChange((send) => send("/api/quotas", { clients, limits }), onDone);
 }

@@ -1,15 +1,12 @@
-import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { DialogForm } from "../ui/parts";
 import { leaveFor, SIGNED_IN_USER } from "../ui/signed-in";
 
 /** Shows the person's name, which leads to signing out. */
 export function SignOut() {
   const [isOpen, setIsOpen] = useState(false);
-  const work = useMutation({
-    mutationFn: () => leaveFor(command<{ next: string }>("/api/sign-out", {}).then(({ next }) => next)),
-  });
+  const work = useChange((send) => leaveFor(send<{ next: string }>("/api/sign-out", {}).then(({ next }) => next)));
   if (SIGNED_IN_USER === undefined) return null;
   const title = `Signed in as ${SIGNED_IN_USER}`;
   return (

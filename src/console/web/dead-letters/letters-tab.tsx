@@ -54,10 +54,7 @@ export function DeadLettersTab({ topic, readOnly }: { topic: string; readOnly: b
       </button>
     </span>
   );
-  const onSent = (): void => {
-    setChecked([]);
-    void refetch();
-  };
+  const onSent = (): void => setChecked([]);
   return (
     <>
       <FilterForm onSubmit={(chosen) => select({ topic, ...chosen })} />

@@ -1,6 +1,6 @@
 import { addReport, emptyReport, type ResendReport } from "../../../admin/dead-letters/reports";
 import type { LetterList, LetterSelection, OffsetRanges, ResendRequest, ResendStep } from "../../dead-letter-shapes";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
 
 export function listLetters(selection: LetterSelection): Promise<LetterList> {
   return ask(`/api/dead-letters?${new URLSearchParams({ selection: JSON.stringify(selection) })}`);
@@ -8,13 +8,14 @@ export function listLetters(selection: LetterSelection): Promise<LetterList> {
 
 /** Runs a resend step by step, while `onStep` returns true. Returns the total, and the offsets that it began with. */
 export async function resendInSteps(
+  send: (path: string, body: object) => Promise<ResendStep>,
   request: ResendRequest,
   onStep: (sent: number) => boolean,
 ): Promise<{ report: ResendReport; ranges: OffsetRanges }> {
   const report = emptyReport();
   let first: OffsetRanges | undefined;
   for (let { ranges } = request; ;) {
-    const step: ResendStep = await command("/api/dead-letters/resend", { ...request, ranges });
+    const step = await send("/api/dead-letters/resend", { ...request, ranges });
     addReport(report, step.report);
     first ??= step.ranges;
     ranges = step.rest;

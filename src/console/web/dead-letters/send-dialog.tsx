@@ -1,4 +1,4 @@
-import { type UseQueryResult, useMutation, useQuery } from "@tanstack/react-query";
+import { type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { isLedger } from "../../../admin/dead-letters/ledger-names";
 import {
@@ -12,8 +12,10 @@ import type { LetterSelection } from "../../dead-letter-shapes";
 import type { Topic } from "../../shapes";
 import { TopicField } from "../messages/topic-field";
 import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, DialogForm, ErrorNote, Loading, withCode } from "../ui/parts";
+import { isRepeatedInput } from "../ui/repeated-input";
 import { type Correction, CorrectionFields } from "./correction-fields";
 import { type Letter, LetterDetails } from "./letter-details";
 import { listLetters, resendInSteps, resendWords } from "./requests";
@@ -23,7 +25,7 @@ interface SendDialogProps {
   /** The selected dead letter, if there is only one. */
   readonly letter: Letter | undefined;
   readonly children?: ReactNode;
-  onSent(): void;
+  onSent?(): void;
   onClose(): void;
 }
 
@@ -53,23 +55,22 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
   const previewed = { ...request, value: correction.value === undefined ? undefined : "", raw: true, dryRun: true };
   const preview = useQuery({
     queryKey: ["resend-preview", previewed],
-    queryFn: ({ signal }) => resendInSteps(previewed, () => !signal.aborted),
+    queryFn: ({ signal }) => resendInSteps(ask, previewed, () => !signal.aborted),
     staleTime: Number.POSITIVE_INFINITY,
     gcTime: 0,
     retry: false,
   });
-  const work = useMutation({
-    mutationFn: () =>
-      resendInSteps({ ...request, ...correction, ranges: preview.data?.ranges, dryRun: false }, (sent) => {
-        setProgress(sent);
-        // The element is gone once the dialog is closed.
-        return result.current !== null;
-      }),
-    onSettled: onSent,
-  });
+  const work = useChange((send) =>
+    resendInSteps(send, { ...request, ...correction, ranges: preview.data?.ranges, dryRun: false }, (sent) => {
+      setProgress(sent);
+      // The element is gone once the dialog is closed.
+      return result.current !== null;
+    }).finally(onSent),
+  );
+  const isDone = work.data !== undefined;
   useEffect(() => {
-    if (work.isSuccess) result.current?.focus();
-  }, [work.isSuccess]);
+    if (isDone) result.current?.focus();
+  }, [isDone]);
   const { sent = 0, alreadySent = 0, failedAgain = 0, problems = [] } = preview.data?.report ?? {};
   const [toggled, setToggled] = useState("");
   const flag = (name: keyof typeof flags, label: string, isOffered: boolean): ReactNode =>
@@ -89,13 +90,13 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
   return (
     <DialogForm
       title={letter === undefined ? "Send dead letters back" : `Send dead letter ${selection.records?.[0]} back`}
-      action={work.isSuccess ? "Done" : sent === 0 ? "Send" : `Send ${counted(sent, "record")}`}
+      action={isDone ? "Done" : sent === 0 ? "Send" : `Send ${counted(sent, "record")}`}
       isIncomplete={sent === 0}
-      work={work.isSuccess ? { ...work, mutate: onClose } : work}
+      work={isDone ? { ...work, start: () => isRepeatedInput() || onClose() } : work}
       onClose={onClose}
     >
       {letter === undefined ? null : <LetterDetails {...(failed.data ?? letter)} />}
-      <fieldset className="form letter-fields" disabled={work.isPending || work.isSuccess}>
+      <fieldset className="form letter-fields" disabled={work.isPending || isDone}>
         <TopicField label="To topic" value={to} topics={targets} onChange={setTo} />
         <ContentField value={content} onChange={setContent} />
         {failed.data === undefined ? null : (
@@ -125,7 +126,7 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
             {count(progress)} of {count(sent)} sent. Closing this dialog stops the rest.
           </p>
         ) : (
-          <Report report={(work.data ?? preview.data)?.report} isDryRun={!work.isSuccess} />
+          <Report report={(work.data ?? preview.data)?.report} isDryRun={!isDone} />
         )}
       </div>
     </DialogForm>

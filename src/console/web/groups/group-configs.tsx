@@ -18,14 +18,7 @@ export function GroupConfigs({ group: { group, type }, readOnly }: { group: Grou
   if (entries.length === 0) return type === "classic" ? null : <ErrorNote error={configs.error} />;
   return (
     <section className="card" aria-label="Configs">
-      <ConfigList
-        title="Configs"
-        type="group"
-        name={group}
-        entries={entries}
-        readOnly={readOnly}
-        onChanged={configs.refetch}
-      />
+      <ConfigList title="Configs" type="group" name={group} entries={entries} readOnly={readOnly} />
     </section>
   );
 }

@@ -1,7 +1,7 @@
 import { useCallback, useEffect, useRef, useState } from "react";
 import { MAX_GROUPS_PER_ROUND, nextRound } from "../../lag-rounds";
 import type { GroupStanding } from "../../shapes";
-import { command } from "../ui/api";
+import { ask } from "../ui/api";
 
 interface GroupRef {
   readonly group: string;
@@ -42,13 +42,13 @@ export function useLags(others: readonly GroupRef[]): Lags {
     const round = async (): Promise<void> => {
       const { visible, others: rest } = wanted.current;
       const groups = document.hidden ? [] : nextRound(Date.now(), requestedAt, visible, rest);
-      if (groups.length > 0) await ask(groups);
+      if (groups.length > 0) await load(groups);
       if (!isOver) timer = setTimeout(round, groups.length === MAX_GROUPS_PER_ROUND ? BETWEEN_ROUNDS_MS : IDLE_MS);
     };
-    const ask = async (groups: readonly GroupRef[]): Promise<void> => {
+    const load = async (groups: readonly GroupRef[]): Promise<void> => {
       const requested = groups.map(({ group, coordinator, state }) => ({ group, coordinator, state }));
       try {
-        const lags = await command<readonly GroupStanding[]>("/api/group-lags", { groups: requested });
+        const lags = await ask<readonly GroupStanding[]>("/api/group-lags", { groups: requested });
         if (isOver) return;
         for (const { group } of lags) requestedAt.set(group, Date.now());
         setKnown((old) => withNewLags(old, lags));

@@ -1,9 +1,10 @@
-import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { formatOffsets, type SavedOffset } from "../../../admin/groups/offsets-file";
 import type { Reading } from "../../shapes";
 import { partitionName } from "../../why-lag";
-import { ask, command } from "../ui/api";
+import { useAction } from "../ui/act";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { counted, ErrorNote, FieldError, findFieldError } from "../ui/parts";
 import { saveFile } from "../ui/save-file";
@@ -43,14 +44,12 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
   ]);
   const only = scopes.get(chosen);
   const path = `/api/groups/${encodeURIComponent(group.group)}`;
-  const reset = useMutation({
-    mutationFn: async (dryRun: boolean) =>
-      command<Plan>(`${path}/reset`, { to, value: await requestValue(to, value, file), dryRun, only }),
-  });
-  const save = useMutation({
-    mutationFn: () => ask<SavedOffset[]>(`${path}/offsets`),
-    onSuccess: (offsets) => saveFile(`${group.group}.csv`, "text/csv", formatOffsets(offsets)),
-  });
+  const reset = useChange(async (send, dryRun: boolean) =>
+    send<Plan>(`${path}/reset`, { to, value: await requestValue(to, value, file), dryRun, only }),
+  );
+  const save = useAction();
+  const exportOffsets = async (): Promise<void> =>
+    saveFile(`${group.group}.csv`, "text/csv", formatOffsets(await ask<SavedOffset[]>(`${path}/offsets`)));
   const field = FIELDS[to];
   const valueError = findFieldError(reset.error, "value");
   return (
@@ -59,7 +58,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
         <h2>Reset offsets</h2>
         {readOnly ? <span className="tag">this console is read-only</span> : null}
         {group.members.length > 0 ? <span className="tag warn">stop the members first</span> : null}
-        <button type="button" onClick={() => save.mutate()}>
+        <button type="button" onClick={() => void save.act(exportOffsets)}>
           Export offsets
         </button>
       </header>
@@ -119,14 +118,14 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
             <FieldError id="reset-error" error={valueError} />
           </label>
         ) : null}
-        <button type="button" disabled={readOnly} onClick={() => reset.mutate(true)}>
+        <button type="button" disabled={readOnly} onClick={() => reset.start(true)}>
           Dry run
         </button>
         <button
           type="button"
           className="danger"
           disabled={reset.data === undefined || reset.data.done}
-          onClick={() => reset.mutate(false)}
+          onClick={() => reset.start(false)}
         >
           Reset
         </button>
@@ -166,16 +165,16 @@ function UndoReset({ path, plan }: { path: string } & Pick<Plan, "plan">) {
   const before = plan
     .filter(({ isNew }) => !isNew)
     .map(({ topic, partition, committed }) => ({ topic, partition, offset: committed }));
-  const undo = useMutation({
-    mutationFn: () => command<Plan>(`${path}/reset`, { to: "file", value: formatOffsets(before), dryRun: false }),
-  });
+  const undo = useChange((send) =>
+    send<Plan>(`${path}/reset`, { to: "file", value: formatOffsets(before), dryRun: false }),
+  );
   if (before.length === 0) return null;
-  const isUsed = undo.isPending || undo.isSuccess;
+  const isUsed = undo.isPending || undo.data !== undefined;
   const rest = before.length < plan.length ? ["Partitions that had no offset keep the new one."] : [];
   return (
     <div className="after-form">
-      <button type="button" aria-disabled={isUsed} onClick={() => isUsed || undo.mutate()}>
-        {undo.isSuccess ? "Undone" : "Undo"}
+      <button type="button" aria-disabled={isUsed} onClick={() => isUsed || undo.start()}>
+        {undo.data !== undefined ? "Undone" : "Undo"}
       </button>{" "}
       <span aria-live="polite">
         {undo.data && ["The previous offsets are back.", ...rest, ...(undo.data.notes ?? [])].join(" ")}

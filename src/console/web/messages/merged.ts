@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "react";
 import type { PartFormats } from "../../../admin/search/part-formats";
 import { MAX_MERGED_PARTITIONS, type MergedRequest, type MergedSlice, type PartitionOffset } from "../../shapes";
-import { command } from "../ui/api";
+import { ask } from "../ui/api";
 import { EMPTY_TAIL, MAX_TAIL_RECORDS, type Tail } from "./tail";
 
 /** Value of `partition` in the page's URL that means all partitions. */
@@ -54,7 +54,7 @@ function parsePositions(text: string): PartitionOffset[] {
 }
 
 export function fetchMerged(request: MergedRequest & { readonly formats: PartFormats }): Promise<MergedSlice> {
-  return command<MergedSlice>("/api/messages/merged", request);
+  return ask<MergedSlice>("/api/messages/merged", request);
 }
 
 /**

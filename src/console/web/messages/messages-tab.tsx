@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useRef, useState } from "react";
 import { undecidedLines } from "../../../admin/search/verdict";
@@ -44,7 +44,6 @@ export function MessagesTab({
 }) {
   const search = useSearch({ from: "/topics" });
   const navigate = useNavigate({ from: "/topics" });
-  const client = useQueryClient();
   const hasRegistry = (useStatus().data?.schemaRegistry ?? null) !== null;
   const from = search.from ?? "newest";
   const partition = search.partition ?? (partitions.length > 1 && !/^\d+$/.test(from) ? ALL : "0");
@@ -103,10 +102,6 @@ export function MessagesTab({
     isFocusLost.current = false;
     status.current?.focus();
   }, [search.record]);
-  const onSent = (): void => {
-    page.reload();
-    void client.invalidateQueries({ queryKey: ["topic", topic] });
-  };
   const topics = useQuery({
     queryKey: ["topics"],
     queryFn: () => ask<readonly Topic[]>("/api/topics"),
@@ -267,18 +262,11 @@ export function MessagesTab({
           topic={topic}
           partition={isAll ? null : Number(partition)}
           hasRegistry={hasRegistry}
-          onSent={onSent}
           onClose={close}
         />
       )}
       {resent === null ? null : (
-        <ResendDialog
-          record={resent}
-          topic={topic}
-          topics={topics.data ?? []}
-          onSent={onSent}
-          onClose={() => setResent(null)}
-        />
+        <ResendDialog record={resent} topic={topic} topics={topics.data ?? []} onClose={() => setResent(null)} />
       )}
     </>
   );

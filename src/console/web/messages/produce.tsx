@@ -1,9 +1,8 @@
-import { useMutation } from "@tanstack/react-query";
 import { useId, useState } from "react";
 import { produceCommand } from "../../command-line";
 import { zoneName } from "../../moment";
 import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../shapes";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { count, ErrorNote, FieldError, findFieldError, formatBytes } from "../ui/parts";
 import { SidePanel } from "../ui/side-panel";
@@ -22,7 +21,6 @@ interface ProduceProps {
   readonly partition: number | null;
   /** Whether a schema registry is configured. */
   readonly hasRegistry: boolean;
-  onSent(): void;
   onClose(): void;
 }
 
@@ -39,7 +37,7 @@ export function Produce(props: ProduceProps) {
   return wasOpened ? <ProduceForm {...props} /> : null;
 }
 
-function ProduceForm({ isOpen, topic, partition, hasRegistry, onSent, onClose }: ProduceProps) {
+function ProduceForm({ isOpen, topic, partition, hasRegistry, onClose }: ProduceProps) {
   const id = useId();
   const [value, setValue] = useState("");
   const [binaryFile, setBinaryFile] = useState<BinaryFile | null>(null);
@@ -73,13 +71,10 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onSent, onClose }:
     keyFormat,
     valueFormat: file === null ? valueFormat : "base64",
   };
-  const work = useMutation({
-    mutationFn: () => {
-      if (file !== null && valueFormat !== "text")
-        throw new Error(`${file.name} is not UTF-8 text. To send its bytes unchanged, set “Value as” to text.`);
-      return command<SendResult>("/api/messages/send", request);
-    },
-    onSuccess: onSent,
+  const work = useChange((send) => {
+    if (file !== null && valueFormat !== "text")
+      throw new Error(`${file.name} is not UTF-8 text. To send its bytes unchanged, set “Value as” to text.`);
+    return send<SendResult>("/api/messages/send", request);
   });
   const usesSchema = (key !== "" && typeof keyFormat !== "string") || (!isTombstone && typeof valueFormat !== "string");
   return (
@@ -88,7 +83,7 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onSent, onClose }:
         className="side-body form"
         onSubmit={(event) => {
           event.preventDefault();
-          work.mutate();
+          work.start();
         }}
       >
         <p className="tag">
@@ -133,7 +128,7 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onSent, onClose }:
               spellCheck={false}
             />
           </div>
-          <button type="submit" className="primary" disabled={work.isPending || defaults.isLoading}>
+          <button type="submit" className="primary" disabled={defaults.isLoading} aria-disabled={work.isPending}>
             {work.isPending ? "Sending …" : "Send"}
           </button>
         </div>

@@ -12,7 +12,7 @@ import {
 import { isJson } from "../../../schemas/json-text";
 import type { SchemaPart } from "../../../schemas/schema-id";
 import { useAction } from "../ui/act";
-import { command } from "../ui/api";
+import { ask } from "../ui/api";
 import { backend } from "../ui/backend";
 import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { loadPreference, savePreference } from "../ui/keep";
@@ -164,7 +164,7 @@ function FormatFields({ part, format, onChange }: FormatFieldsProps) {
 
 /** Returns the messages of a Protobuf schema. Throws if a schema is invalid. */
 async function fetchMessages(value: SchemaFormat): Promise<string[]> {
-  return (await command<{ value: string[] }>("/api/messages/formats", { formats: { value } })).value;
+  return (await ask<{ value: string[] }>("/api/messages/formats", { formats: { value } })).value;
 }
 
 /** Reads the files, and puts first the one that no other imports. */

@@ -34,7 +34,6 @@ export interface RecordPage {
   /** Whether the records are being reloaded with longer fields. */
   readonly isReloading: boolean;
   readonly error: unknown;
-  reload(): void;
 }
 
 export function usePageOfRecords(
@@ -57,7 +56,7 @@ export function usePageOfRecords(
   const { data, isPending, error } = query;
   const isReversed = isNewestFirst(from);
   const records = useMemo(() => (isReversed ? data?.records.toReversed() : data?.records) ?? NONE, [data, isReversed]);
-  const state = { records, isPending, error, isReloading: query.isPlaceholderData, reload: () => void query.refetch() };
+  const state = { records, isPending, error, isReloading: query.isPlaceholderData };
   if (data === undefined) return { ...state, loaded: null, older: null, newer: null, problems: [], merged: undefined };
   return { ...state, ...("held" in data ? describeMerged(data) : describeSlice(data, from)) };
 }

@@ -3,8 +3,7 @@ import { indentJson, isJson } from "../../../schemas/json-text";
 import { toBytes } from "../../record-search";
 import { CHOSEN_FORMAT, type Decoded, type Message, type Shown } from "../../shapes";
 import { useAction } from "../ui/act";
-import { ApiError } from "../ui/api";
-import { backend } from "../ui/backend";
+import { ApiError, askRaw } from "../ui/api";
 import { CopyButton } from "../ui/copy-button";
 import { dumpLines, type Lines, LongText, textLines } from "../ui/long-text";
 import { addressWithKey } from "../ui/page-keys";
@@ -51,7 +50,7 @@ export function RecordValue({ topic, record: { value, partition, offset } }: { t
   const load = (): Promise<void> =>
     act(async () => {
       const path = `/api/messages/${isDecoded ? "decoded" : "value"}?${place}`;
-      const response = await (isDecoded && formats.value ? backend.command(path, { formats }) : backend.ask(path));
+      const response = await askRaw(path, isDecoded && formats.value ? { formats } : undefined);
       if (!response.ok) throw new ApiError(await response.json());
       if (isDecoded) setWholeDecoded(await response.text());
       else setWhole(new Uint8Array(await response.arrayBuffer()));

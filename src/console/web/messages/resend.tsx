@@ -1,11 +1,10 @@
-import { useMutation } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { deadLetterContext } from "../../../admin/dead-letters/context";
 import { placeText } from "../../../admin/dead-letters/reports";
 import type { Message, Topic } from "../../shapes";
 import { isTarget, SendLettersDialog } from "../dead-letters/send-dialog";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { count, DialogForm } from "../ui/parts";
 import { TRANSACTION_NOTES } from "./field-text";
@@ -15,13 +14,12 @@ interface ResendDialogProps {
   readonly record: Message;
   readonly topic: string;
   readonly topics: readonly Topic[];
-  onSent(): void;
   onClose(): void;
 }
 
 /** Renders a dialog that sends a dead letter back, or a copy of any other record. */
 export function ResendDialog(props: ResendDialogProps) {
-  const { record, topic, topics, onSent, onClose } = props;
+  const { record, topic, topics, onClose } = props;
   const context = deadLetterContext(
     record.headers.map(({ key, value, number }) => ({ name: key, text: number ?? value?.text ?? "" })),
   );
@@ -29,7 +27,7 @@ export function ResendDialog(props: ResendDialogProps) {
     return <CopyDialog {...props} topics={topics.filter((each) => each.name === topic || isTarget(each))} />;
   const selection = { topic, filter: {}, records: [placeText(record)] };
   return (
-    <SendLettersDialog selection={selection} letter={{ record, context }} onSent={onSent} onClose={onClose}>
+    <SendLettersDialog selection={selection} letter={{ record, context }} onClose={onClose}>
       <Link to="/topics" search={{ topic, tab: "dead-letters" }}>
         Show all dead letters
       </Link>
@@ -38,7 +36,7 @@ export function ResendDialog(props: ResendDialogProps) {
 }
 
 /** Renders a dialog that resends the record's key, value and headers to any topic. */
-function CopyDialog({ record, topic, topics, onSent, onClose }: ResendDialogProps) {
+function CopyDialog({ record, topic, topics, onClose }: ResendDialogProps) {
   const [to, setTo] = useState(topic);
   const [typed, setTyped] = useState(String(record.partition));
   const partition = typed === "" ? null : Number(typed);
@@ -48,15 +46,13 @@ function CopyDialog({ record, topic, topics, onSent, onClose }: ResendDialogProp
   const isolation = record.transaction === undefined ? [] : ["--isolation", "read_uncommitted"];
   const consume = holdfast(["consume", topic, ...place, ...isolation, "--max-messages", "1", "--json"]);
   const produce = holdfast(["produce", to, "--input", "json", ...(partition === null ? [] : ["--partition", typed])]);
-  const work = useMutation({
-    mutationFn: () =>
-      command<{ topic: string; partition: number; offset: number }>("/api/messages/resend", {
-        from: { topic, partition: record.partition, offset: record.offset },
-        to: { topic: to, partition },
-        acceptUncommitted,
-      }),
-    onSuccess: onSent,
-  });
+  const work = useChange((send) =>
+    send<{ topic: string; partition: number; offset: number }>("/api/messages/resend", {
+      from: { topic, partition: record.partition, offset: record.offset },
+      to: { topic: to, partition },
+      acceptUncommitted,
+    }),
+  );
   // A partition's number means nothing in another topic, where the key must choose to keep its order.
   const choose = (next: string): void => {
     setTo(next);

@@ -4,7 +4,7 @@ import { rangesAfter, type SearchState, type StepResult, steppedSearch } from ".
 import type { SearchProgress } from "../../read-summary";
 import { MAX_MATCHES, type SearchRequest } from "../../record-search";
 import type { Message, SearchRange } from "../../shapes";
-import { command } from "../ui/api";
+import { ask } from "../ui/api";
 import { counted } from "../ui/parts";
 import { type Filter, splitFilter } from "./filter";
 import { ALL, isNewestFirst, parseMergedFrom } from "./merged";
@@ -125,13 +125,13 @@ function searchRanges(request: ScanRequest, ranges: SearchRange["ranges"]): Asyn
   if (script !== undefined) return scanInPage({ topic, formats }, ranges, isNewestFirst(from), request.filter, since);
   const wanted = { topic, formats, filter: { ...filter, since } };
   return steppedSearch(ranges, { isNewestFirst: isNewestFirst(from), limit: MAX_MATCHES }, (step) =>
-    command<StepResult<Message>>("/api/messages/search", { ...step, ...wanted } satisfies SearchRequest),
+    ask<StepResult<Message>>("/api/messages/search", { ...step, ...wanted } satisfies SearchRequest),
   );
 }
 
 /** Returns the offsets to search: from the chosen time or offset if there is one, otherwise all. */
 async function fetchRanges({ topic, partition, from }: ScanRequest): Promise<SearchRange> {
-  const fetch = (start: object) => command<SearchRange>("/api/messages/range", { topic, ...start, limit: 1 });
+  const fetch = (start: object) => ask<SearchRange>("/api/messages/range", { topic, ...start, limit: 1 });
   const start = parseMergedFrom(from);
   if (partition === ALL) return fetch(start.from === "before" ? { from: "oldest" } : start);
   if (start.from !== "time")

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "react";
 import type { PartFormats } from "../../../admin/search/part-formats";
 import type { Message, Slice } from "../../shapes";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
 
 export const MAX_TAIL_RECORDS = 500;
 /** Number of records per request. */
@@ -100,5 +100,5 @@ export function messagesPath(topic: string, partition: string, from: string, lim
 }
 
 export function fetchSlice(path: string, formats: PartFormats): Promise<Slice> {
-  return (formats.key ?? formats.value) === undefined ? ask(path) : command(path, { formats });
+  return ask(path, (formats.key ?? formats.value) === undefined ? undefined : { formats });
 }

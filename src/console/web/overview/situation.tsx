@@ -1,11 +1,10 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { type Ability, clientAbilities } from "../../../admin/health/abilities";
 import { describeIncident, findIncidents, type Incident } from "../../../admin/health/incidents";
 import { mergeBrokers, OUTAGES } from "../../../admin/health/summary";
 import { isOutage } from "../../outage";
 import type { HealthFinding, Process, Status } from "../../shapes";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { ErrorNote, withCode } from "../ui/parts";
 
 /** One thing that is wrong, as Overview tells it. */
@@ -110,21 +109,14 @@ function Answer({ question, children }: { question: string; children: ReactNode 
 }
 
 function StartBrokers({ stopped }: { stopped: readonly Process[] }) {
-  const client = useQueryClient();
-  const start = useMutation({
-    mutationFn: () => Promise.all(stopped.map(({ broker }) => command("/api/fault", { verb: "heal", broker }))),
-    onSuccess: () => client.invalidateQueries({ queryKey: ["status"] }),
-  });
+  const start = useChange((send) =>
+    Promise.all(stopped.map(({ broker }) => send("/api/fault", { verb: "heal", broker }))),
+  );
   const verb = stopped.every(({ state }) => state === "paused") ? "Resume" : "Start";
   const which = stopped.length === 1 ? `broker ${stopped[0].broker}` : `${stopped.length} brokers`;
   return (
     <li>
-      <button
-        type="button"
-        className="primary"
-        aria-disabled={start.isPending}
-        onClick={() => start.isPending || start.mutate()}
-      >
+      <button type="button" className="primary" aria-disabled={start.isPending} onClick={() => start.start()}>
         {start.isPending ? "Working …" : `${verb} ${which}`}
       </button>
       <ErrorNote error={start.error} />

@@ -1,4 +1,4 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
 import { onCluster } from "../../../admin/access/rights";
@@ -12,7 +12,8 @@ import { CreateAclDialog } from "../access/create-acl";
 import { hasNoAuthorizer, NoAuthorizer } from "../access/no-authorizer";
 import { Quotas } from "../access/quotas";
 import { refetchInterval } from "../access/refetch-interval";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, Dialog, DialogForm, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -133,14 +134,7 @@ const USER_COLUMNS: readonly Column<User>[] = [
 ];
 
 function DeleteAclDialog({ acl, all, onClose }: { acl: Acl; all: readonly Acl[]; onClose(): void }) {
-  const client = useQueryClient();
-  const work = useMutation({
-    mutationFn: () => command("/api/acls/delete", acl),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["acls"] });
-      onClose();
-    },
-  });
+  const work = useChange((send) => send("/api/acls/delete", acl), onClose);
   const { permission, resourceType } = acl;
   // Without --deny, the command would also delete an entry that denies the same operation.
   const denial = JSON.stringify({ ...acl, permission: "deny" });
@@ -156,17 +150,15 @@ function DeleteAclDialog({ acl, all, onClose }: { acl: Acl; all: readonly Acl[];
 }
 
 function CreateUserDialog({ onClose }: { onClose(): void }) {
-  const client = useQueryClient();
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   const [mechanism, setMechanism] = useState("SCRAM-SHA-512");
-  const work = useMutation({
-    mutationFn: () => command<{ readonly note?: string }>("/api/users", { name, password, mechanism }),
-    onSuccess: async ({ note }) => {
-      await client.invalidateQueries({ queryKey: ["users"] });
+  const work = useChange(
+    (send) => send<{ readonly note?: string }>("/api/users", { name, password, mechanism }),
+    ({ note }) => {
       if (note === undefined) onClose();
     },
-  });
+  );
   if (work.data?.note !== undefined)
     return (
       <Dialog title="Saved, but another password remains" onClose={onClose}>
@@ -209,15 +201,8 @@ function CreateUserDialog({ onClose }: { onClose(): void }) {
 }
 
 function DeleteUserDialog({ user, onClose }: { user: string; onClose(): void }) {
-  const client = useQueryClient();
   const [typed, setTyped] = useState("");
-  const work = useMutation({
-    mutationFn: () => command(`/api/users/${encodeURIComponent(user)}/delete`, { typed }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["users"] });
-      onClose();
-    },
-  });
+  const work = useChange((send) => send(`/api/users/${encodeURIComponent(user)}/delete`, { typed }), onClose);
   return (
     <DialogForm
       title={`Delete ${user}`}

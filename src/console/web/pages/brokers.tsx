@@ -267,7 +267,6 @@ function Configs({ id }: { id: string }) {
           name={id}
           entries={configs.data}
           readOnly={readOnly}
-          onChanged={configs.refetch}
         />
       )}
     </section>

@@ -1,4 +1,4 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import { onCluster } from "../../../admin/access/rights";
@@ -6,7 +6,8 @@ import { type Config, diffConfigs, formatConfig, parseConfig } from "../../confi
 import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes";
 import { ActionButton } from "../access/action-button";
 import { ConnectorTable, stateClass, stateText } from "../connect/connector-table";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { EquivalentRequest } from "../ui/equivalent";
 import { counted, DialogForm, Empty, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -79,10 +80,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
     queryFn: () => ask<ConnectorDetail>(path),
     refetchInterval: 2000,
   });
-  const act = useMutation({
-    mutationFn: (body: { action: string; task?: number }) => command(`${path}/act`, body),
-    onSuccess: () => connector.refetch(),
-  });
+  const act = useChange((send, body: { action: string; task?: number }) => send(`${path}/act`, body));
   const found = connector.data;
   const isRunning = found?.state === "RUNNING" || found?.state === "FAILED";
   return (
@@ -106,14 +104,14 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
           <button
             type="button"
             disabled={readOnly || found === undefined || act.isPending}
-            onClick={() => act.mutate({ action: isRunning ? "pause" : "resume" })}
+            onClick={() => act.start({ action: isRunning ? "pause" : "resume" })}
           >
             {isRunning ? "Pause" : "Resume"}
           </button>
           <button
             type="button"
             disabled={readOnly || found === undefined || act.isPending}
-            onClick={() => act.mutate({ action: "restart" })}
+            onClick={() => act.start({ action: "restart" })}
           >
             Restart with tasks
           </button>
@@ -141,7 +139,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
                     type="button"
                     className="quiet"
                     disabled={readOnly || act.isPending}
-                    onClick={() => act.mutate({ action: "restart", task: id })}
+                    onClick={() => act.start({ action: "restart", task: id })}
                   >
                     Restart<span className="visually-hidden"> task {id}</span>
                   </button>
@@ -244,23 +242,21 @@ function ConfigField({ value, onChange }: { value: string; onChange(value: strin
 }
 
 function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onClose(): void }) {
-  const client = useQueryClient();
   // Remember the config as it was when the dialog opened, because the page refreshes the connector
   // and only the user's own edits should be saved.
   const [before] = useState(connector.config);
   const [text, setText] = useState(formatConfig(before));
   const draft = parseDraft(text);
-  const work = useMutation({
-    mutationFn: () => {
+  const work = useChange(
+    (send) => {
       const changes = diffConfigs(before, parseConfig(text));
       const path = `/api/connectors/${encodeURIComponent(connector.name)}/config`;
-      return command<{ problems: readonly ConfigProblem[] }>(path, { changes });
+      return send<{ problems: readonly ConfigProblem[] }>(path, { changes });
     },
-    onSuccess: async ({ problems }) => {
-      await client.invalidateQueries({ queryKey: ["connector", connector.name] });
+    ({ problems }) => {
       if (problems.length === 0) onClose();
     },
-  });
+  );
   return (
     <DialogForm title={`Edit the config of ${connector.name}`} action="Save" work={work} onClose={onClose}>
       <p className="small muted">Hidden values stay unchanged. The worker validates the config before it is saved.</p>
@@ -279,7 +275,6 @@ function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onCl
 }
 
 function CreateDialog({ onClose }: { onClose(): void }) {
-  const client = useQueryClient();
   const navigate = useNavigate();
   const [name, setName] = useState("");
   const [plugin, setPlugin] = useState("");
@@ -291,15 +286,14 @@ function CreateDialog({ onClose }: { onClose(): void }) {
     queryKey: ["connector-plugins"],
     queryFn: () => ask<readonly ConnectorPlugin[]>("/api/connector-plugins"),
   });
-  const work = useMutation({
-    mutationFn: () => command<{ problems: readonly ConfigProblem[] }>("/api/connectors", requestFor(parseConfig(text))),
-    onSuccess: async ({ problems }) => {
+  const work = useChange(
+    (send) => send<{ problems: readonly ConfigProblem[] }>("/api/connectors", requestFor(parseConfig(text))),
+    async ({ problems }) => {
       if (problems.length > 0) return;
-      await client.invalidateQueries({ queryKey: ["connectors"] });
       onClose();
       await navigate({ to: "/connect", search: { connector: name } });
     },
-  });
+  );
   return (
     <DialogForm
       title="Create a connector"
@@ -334,15 +328,11 @@ function CreateDialog({ onClose }: { onClose(): void }) {
 }
 
 function DeleteConnectorDialog({ name, onClose }: { name: string; onClose(): void }) {
-  const client = useQueryClient();
   const navigate = useNavigate();
   const [typed, setTyped] = useState("");
-  const work = useMutation({
-    mutationFn: () => command(`/api/connectors/${encodeURIComponent(name)}/delete`, { typed }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["connectors"] });
-      await navigate({ to: "/connect", search: {} });
-    },
+  const work = useChange(async (send) => {
+    await send(`/api/connectors/${encodeURIComponent(name)}/delete`, { typed });
+    await navigate({ to: "/connect", search: {} });
   });
   return (
     <DialogForm

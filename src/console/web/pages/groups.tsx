@@ -36,7 +36,7 @@ interface GroupRow {
 
 export function Page() {
   const { group } = useSearch({ from: "/groups" });
-  return group === undefined ? <List /> : <Detail name={group} />;
+  return group === undefined ? <List /> : <Detail key={group} name={group} />;
 }
 
 function nameColumn(incidents: IncidentsByName): Column<GroupRow> {

@@ -1,7 +1,6 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import type { ProcessChange } from "../../shapes";
-import { command } from "../ui/api";
 import { backend } from "../ui/backend";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { BrokerTag, clockTime, counted, ErrorNote } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -17,12 +16,8 @@ interface MissingBrokerProps {
 
 /** Renders the card of a broker that is not in the cluster, with the cause and the remedy. */
 export function MissingBroker({ id, replicas, history }: MissingBrokerProps) {
-  const client = useQueryClient();
   const status = useStatus().data;
-  const heal = useMutation({
-    mutationFn: () => command("/api/fault", { verb: "heal", broker: id }),
-    onSuccess: () => client.invalidateQueries({ queryKey: ["brokers"] }),
-  });
+  const heal = useChange((send) => send("/api/fault", { verb: "heal", broker: id }));
   const [last] = history ?? [];
   return (
     <section className="card is-down" aria-label={`Broker ${id}`} data-broker={id}>
@@ -46,7 +41,7 @@ export function MissingBroker({ id, replicas, history }: MissingBrokerProps) {
               type="button"
               className="primary"
               disabled={status?.noFaults !== null || heal.isPending}
-              onClick={() => heal.mutate()}
+              onClick={() => heal.start()}
             >
               {{ paused: "Resume", running: "Reconnect" }[last.state] ?? "Start"} broker {id}
             </button>

@@ -1,4 +1,4 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import { detectSchemaType } from "../../../admin/registry/schema-choice";
@@ -6,7 +6,8 @@ import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDeta
 import { hasWords } from "../../sort";
 import { CompatibilityDialog } from "../schemas/compatibility-dialog";
 import { SchemaDiff, SchemaText } from "../schemas/schema-text";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { EquivalentRequest } from "../ui/equivalent";
 import { count, counted, DialogForm, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -247,7 +248,6 @@ interface RegisterDialogProps {
 
 /** Renders a dialog that registers a schema after checking its compatibility. */
 function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
-  const client = useQueryClient();
   const navigate = useNavigate();
   const [name, setName] = useState(subject);
   const [chosenType, setType] = useState((latest?.type ?? null) as NewSchema["type"] | null);
@@ -259,23 +259,24 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
   const { references, problem } = parseReferences(referenceLines);
   const request: NewSchema = { type, schema, references };
   const path = `/subjects/${encodeURIComponent(name)}`;
-  const send = <T,>(action: string) => {
+  const validRequest = (): NewSchema => {
     if (problem !== null) throw new Error(problem);
-    return command<T>(`/api${path}/${action}`, request);
+    return request;
   };
-  const input = JSON.stringify([name, type, schema, referenceLines]);
   // The result of a check is shown only while the form's input is unchanged.
-  const check = useMutation({ mutationFn: (_input: string) => send<CompatibilityCheck>("check") });
-  const checked = check.variables === input ? check : null;
-  const register = useMutation({
-    mutationFn: () => send("versions"),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["subjects"] });
-      await client.invalidateQueries({ queryKey: ["subject", name] });
+  const check = useQuery({
+    queryKey: ["schema-check", name, type, schema, referenceLines],
+    queryFn: () => ask<CompatibilityCheck>(`/api${path}/check`, validRequest()),
+    enabled: false,
+    gcTime: 0,
+  });
+  const register = useChange(
+    (send) => send(`/api${path}/versions`, validRequest()),
+    async () => {
       onClose();
       await navigate({ to: "/schemas", search: { subject: name } });
     },
-  });
+  );
   const isIncomplete = name === "" || schema.trim() === "";
   return (
     <DialogForm
@@ -329,19 +330,19 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
           spellCheck={false}
         />
       </div>
-      <button type="button" disabled={isIncomplete || check.isPending} onClick={() => check.mutate(input)}>
+      <button type="button" disabled={isIncomplete || check.isFetching} onClick={() => void check.refetch()}>
         Check compatibility
       </button>
-      <ErrorNote error={checked?.error} />
-      {checked?.data === undefined ? null : (
-        <div className={checked.data.isCompatible ? "note" : "note is-red"} role="status">
-          {checked.data.isCompatible ? "Compatible." : "Not compatible."}
-          {checked.data.messages.map((each) => (
+      <ErrorNote error={check.error} />
+      {check.data === undefined ? null : (
+        <div className={check.data.isCompatible ? "note" : "note is-red"} role="status">
+          {check.data.isCompatible ? "Compatible." : "Not compatible."}
+          {check.data.messages.map((each) => (
             <p key={each}>{each}</p>
           ))}
         </div>
       )}
-      <Warnings texts={checked?.data?.warnings} />
+      <Warnings texts={check.data?.warnings} />
       {isIncomplete || problem !== null ? null : (
         <EquivalentRequest
           service="schemaRegistry"
@@ -370,15 +371,11 @@ function parseReferences(text: string) {
 }
 
 function DeleteSubjectDialog({ name, onClose }: { name: string; onClose(): void }) {
-  const client = useQueryClient();
   const navigate = useNavigate();
   const [typed, setTyped] = useState("");
-  const work = useMutation({
-    mutationFn: () => command(`/api/subjects/${encodeURIComponent(name)}/delete`, { typed }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["subjects"] });
-      await navigate({ to: "/schemas", search: {} });
-    },
+  const work = useChange(async (send) => {
+    await send(`/api/subjects/${encodeURIComponent(name)}/delete`, { typed });
+    await navigate({ to: "/schemas", search: {} });
   });
   return (
     <DialogForm

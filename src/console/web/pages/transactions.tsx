@@ -1,11 +1,12 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
 import { onCluster } from "../../../admin/access/rights";
 import { formatTimestamp, zoneName } from "../../moment";
 import type { TransactionReport, TransactionsReport } from "../../shapes";
 import { ActionButton } from "../access/action-button";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { BrokerTag, count, counted, DialogForm, ErrorNote, Loading } from "../ui/parts";
 import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
@@ -178,15 +179,8 @@ const COLUMNS: readonly Column<TransactionLocation>[] = [
  */
 function AbortDialog({ place, onClose }: { place: TransactionLocation; onClose(): void }) {
   const { topic, partition, startOffset } = place;
-  const client = useQueryClient();
   const [typed, setTyped] = useState("");
-  const abort = useMutation({
-    mutationFn: () => command("/api/transactions/abort", { topic, partition, startOffset, typed }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["transactions"] });
-      onClose();
-    },
-  });
+  const abort = useChange((send) => send("/api/transactions/abort", { topic, partition, startOffset, typed }), onClose);
   return (
     <DialogForm
       title={`Abort the transaction at offset ${startOffset} of ${topic}-${partition}`}

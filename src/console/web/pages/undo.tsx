@@ -1,4 +1,4 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { missingText } from "../../../core/undo/missing";
@@ -6,7 +6,8 @@ import { zoneName } from "../../moment";
 import type { CopyList, KeptEntry, ListedCopy, UndoReport, UndoResult } from "../../shapes";
 import { hasWords } from "../../sort";
 import { configQuantity } from "../../units";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
@@ -28,7 +29,6 @@ type OpenDialog =
 export function Page() {
   const { q = "" } = useSearch({ from: "/undo" });
   const navigate = useNavigate({ from: "/undo" });
-  const client = useQueryClient();
   const readOnly = useStatus().data?.readOnly ?? false;
   const [open, setOpen] = useState<OpenDialog | null>(null);
   const [outcome, setOutcome] = useState<{ readonly message: ReactNode } | null>(null);
@@ -47,15 +47,14 @@ export function Page() {
   useEffect(() => {
     if (outcome !== null) outcomeNote.current?.focus();
   }, [outcome]);
-  const finish = async (message: ReactNode): Promise<void> => {
-    await Promise.all(["undo", "topics"].map((key) => client.invalidateQueries({ queryKey: [key] })));
+  const finish = (message: ReactNode): void => {
     setOpen(null);
     setOutcome({ message });
   };
-  const turnOn = useMutation({
-    mutationFn: () => command("/api/undo/window", { ms: DAY_MS }),
-    onSuccess: () => finish("The undo is on."),
-  });
+  const turnOn = useChange(
+    (send) => send("/api/undo/window", { ms: DAY_MS }),
+    () => finish("The undo is on."),
+  );
   const { entries = [], windowMs = 0, missingBrokers = [] } = report.data ?? {};
   const { copies = [], olderBrokers = [] } = retained.data ?? {};
   const matches = ({ topic }: { topic: string }): boolean => hasWords(topic, q);
@@ -104,7 +103,7 @@ export function Page() {
             type="button"
             className="primary"
             disabled={readOnly || turnOn.isPending}
-            onClick={() => turnOn.mutate()}
+            onClick={() => turnOn.start()}
           >
             Keep them for a day
           </button>

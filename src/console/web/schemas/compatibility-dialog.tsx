@@ -1,7 +1,6 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { COMPATIBILITY_LEVELS } from "../../../schemas/levels";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { EquivalentRequest } from "../ui/equivalent";
 import { DialogForm } from "../ui/parts";
 
@@ -15,15 +14,11 @@ export function CompatibilityDialog({
   current: string;
   onClose(): void;
 }) {
-  const client = useQueryClient();
   const [level, setLevel] = useState(COMPATIBILITY_LEVELS.includes(current) ? current : "BACKWARD");
-  const work = useMutation({
-    mutationFn: () => command(`/api/subjects/${encodeURIComponent(subject)}/compatibility`, { level }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["subject", subject] });
-      onClose();
-    },
-  });
+  const work = useChange(
+    (send) => send(`/api/subjects/${encodeURIComponent(subject)}/compatibility`, { level }),
+    onClose,
+  );
   return (
     <DialogForm title={`Compatibility of ${subject}`} action="Set the level" work={work} onClose={onClose}>
       <label className="field">

@@ -1,7 +1,6 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm } from "../ui/parts";
 
@@ -20,7 +19,6 @@ const RETENTIONS: readonly (readonly [name: string, ms: number | null])[] = [
  * created.
  */
 export function CreateDialog({ onClose }: { onClose(): void }) {
-  const client = useQueryClient();
   const navigate = useNavigate();
   const [name, setName] = useState("");
   const [partitions, setPartitions] = useState(3);
@@ -29,17 +27,16 @@ export function CreateDialog({ onClose }: { onClose(): void }) {
   const [retention, setRetention] = useState("");
   const [more, setMore] = useState("");
   const { configs, problem } = buildConfigs(cleanup, retention, more);
-  const create = useMutation({
-    mutationFn: () => {
+  const create = useChange(
+    (send) => {
       if (problem !== null) throw new Error(problem);
-      return command<{ name: string }>("/api/topics", { name, partitions, replicas, configs });
+      return send<{ name: string }>("/api/topics", { name, partitions, replicas, configs });
     },
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["topics"] });
+    async () => {
       onClose();
       await navigate({ to: "/topics", search: { topic: name } });
     },
-  });
+  );
   return (
     <DialogForm title="Create a topic" action="Create" work={create} onClose={onClose}>
       <label className="field">

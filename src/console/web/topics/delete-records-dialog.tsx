@@ -1,8 +1,9 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { zoneName } from "../../moment";
 import type { RecordDeletion } from "../../shapes";
-import { command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, DialogForm, ErrorNote, Loading } from "../ui/parts";
 import { UndoOutlook } from "../undo/undo-notes";
@@ -25,7 +26,6 @@ interface DeleteRecordsDialogProps {
  * be deleted.
  */
 export function DeleteRecordsDialog({ topic, onClose }: DeleteRecordsDialogProps) {
-  const client = useQueryClient();
   const [kind, setKind] = useState<Kind>("all");
   const [partition, setPartition] = useState("");
   const [offset, setOffset] = useState("");
@@ -39,18 +39,15 @@ export function DeleteRecordsDialog({ topic, onClose }: DeleteRecordsDialogProps
   const path = `/api/topics/${encodeURIComponent(topic)}/delete-records`;
   const plan = useQuery({
     queryKey: ["delete-records", topic, only, JSON.stringify(target)],
-    queryFn: () => command<{ plan: readonly RecordDeletion[] }>(path, { partition: only, target, dryRun: true }),
+    queryFn: () => ask<{ plan: readonly RecordDeletion[] }>(path, { partition: only, target, dryRun: true }),
     enabled: isComplete,
     gcTime: 0,
   });
   const found = plan.data?.plan ?? [];
-  const work = useMutation({
-    mutationFn: () => command(path, { partition: only, target, previewed: found, typed, dryRun: false }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["topic", topic] });
-      onClose();
-    },
-  });
+  const work = useChange(
+    (send) => send(path, { partition: only, target, previewed: found, typed, dryRun: false }),
+    onClose,
+  );
   const total = found.reduce((sum, { start, before }) => sum + before - start, 0);
   return (
     <DialogForm

@@ -1,7 +1,8 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import type { ElectionKind, ElectionPlan, TopicDetail } from "../../shapes";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm, ErrorNote, Loading } from "../ui/parts";
 
@@ -34,7 +35,6 @@ export function ElectButton({ kind, disabled, onPress }: { kind: ElectionKind; d
  * may be lost, the user must type the topic's name first.
  */
 export function ElectDialog({ topic, kind, onClose }: { topic: string; kind: ElectionKind; onClose(): void }) {
-  const client = useQueryClient();
   const [typed, setTyped] = useState("");
   const path = `/api/topics/${encodeURIComponent(topic)}/elections`;
   const plans = useQuery({
@@ -44,13 +44,10 @@ export function ElectDialog({ topic, kind, onClose }: { topic: string; kind: Ele
     refetchInterval: 2000,
   });
   const possible = (plans.data ?? []).filter(({ elects }) => elects !== null);
-  const elect = useMutation({
-    mutationFn: () => command(path, { kind, typed, partitions: possible.map(({ partition }) => partition) }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["topic", topic] });
-      onClose();
-    },
-  });
+  const elect = useChange(
+    (send) => send(path, { kind, typed, partitions: possible.map(({ partition }) => partition) }),
+    onClose,
+  );
   const isUnclean = kind === "unclean";
   return (
     <DialogForm

@@ -1,10 +1,11 @@
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { onCluster } from "../../../admin/access/rights";
 import type { Reassignment, TopicDetail, TopicThrottle } from "../../shapes";
 import { formatBytes } from "../../units";
 import { ActionButton } from "../access/action-button";
-import { ask, command } from "../ui/api";
+import { ask } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { BrokerTag, count, DialogForm, ErrorNote } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -26,7 +27,6 @@ function useReassignments(topic: string) {
 
 /** Renders a dialog that reassigns a topic's replicas to the chosen brokers, after a preview. */
 export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): void }) {
-  const client = useQueryClient();
   const status = useStatus();
   const [chosen, setChosen] = useState<readonly number[] | null>(null);
   const [chosenFactor, setFactor] = useState<number | null>(null);
@@ -42,17 +42,14 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
   const path = `/api/topics/${encodeURIComponent(topic.name)}/reassignments`;
   const plan = useQuery({
     queryKey: ["reassignment", topic.name, brokers.join(), factor],
-    queryFn: () => command<readonly Move[]>(path, { brokers, replicationFactor: factor, dryRun: true }),
+    queryFn: () => ask<readonly Move[]>(path, { brokers, replicationFactor: factor, dryRun: true }),
     enabled: canHold && factor > 0 && !open.isPending,
     gcTime: 0,
   });
-  const work = useMutation({
-    mutationFn: () => command(path, { brokers, replicationFactor: factor, throttle: throttle.trim(), dryRun: false }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["reassignments", topic.name] });
-      onClose();
-    },
-  });
+  const work = useChange(
+    (send) => send(path, { brokers, replicationFactor: factor, throttle: throttle.trim(), dryRun: false }),
+    onClose,
+  );
   return (
     <DialogForm
       title={`Move the replicas of ${topic.name}`}
@@ -124,13 +121,10 @@ export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boo
   const path = `/api/topics/${encodeURIComponent(topic)}/reassignments`;
   const open = useReassignments(topic);
   const [isAsking, setIsAsking] = useState(false);
-  const cancel = useMutation({
-    mutationFn: () => command(path, { cancel: true }),
-    onSuccess: async () => {
-      await open.refetch();
-      setIsAsking(false);
-    },
-  });
+  const cancel = useChange(
+    (send) => send(path, { cancel: true }),
+    () => setIsAsking(false),
+  );
   const moving = open.data ?? [];
   const throttle = useQuery({
     queryKey: ["reassignments", topic, "throttle", moving.length > 0],

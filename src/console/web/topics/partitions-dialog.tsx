@@ -1,6 +1,5 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm, FieldError, findFieldError } from "../ui/parts";
 
@@ -9,16 +8,8 @@ import { DialogForm, FieldError, findFieldError } from "../ui/parts";
  * different partition.
  */
 export function PartitionsDialog({ topic, current, onClose }: { topic: string; current: number; onClose(): void }) {
-  const client = useQueryClient();
   const [count, setCount] = useState(current + 1);
-  const work = useMutation({
-    mutationFn: () => command(`/api/topics/${encodeURIComponent(topic)}/partitions`, { count }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["topic", topic] });
-      await client.invalidateQueries({ queryKey: ["topics"] });
-      onClose();
-    },
-  });
+  const work = useChange((send) => send(`/api/topics/${encodeURIComponent(topic)}/partitions`, { count }), onClose);
   return (
     <DialogForm
       title={`Add partitions to ${topic}`}

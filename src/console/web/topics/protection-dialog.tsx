@@ -1,5 +1,4 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm } from "../ui/parts";
 
@@ -11,14 +10,10 @@ interface ProtectionDialogProps {
 }
 
 export function ProtectionDialog({ topic, protects, onClose }: ProtectionDialogProps) {
-  const client = useQueryClient();
-  const work = useMutation({
-    mutationFn: () => command(`/api/topics/${encodeURIComponent(topic)}/protection`, { isProtected: protects }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["topic", topic] });
-      onClose();
-    },
-  });
+  const work = useChange(
+    (send) => send(`/api/topics/${encodeURIComponent(topic)}/protection`, { isProtected: protects }),
+    onClose,
+  );
   return (
     <DialogForm
       title={protects ? `Protect ${topic}` : `Lift the protection of ${topic}`}

@@ -1,7 +1,6 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import type { Reassignment } from "../../shapes";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -32,16 +31,9 @@ export function ThrottleDialog({
   const isMoving = moving.length > 0;
   const missing = useStatus().data?.status?.missingBrokers ?? [];
   const down = missing.filter(({ id }) => moving.some(({ replicas }) => replicas.includes(id)));
-  const client = useQueryClient();
   const [text, setText] = useState("");
   const throttle = isMoving ? text.trim() : "";
-  const work = useMutation({
-    mutationFn: () => command(`/api/topics/${encodeURIComponent(topic)}/throttle`, { throttle }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: ["reassignments", topic] });
-      onClose();
-    },
-  });
+  const work = useChange((send) => send(`/api/topics/${encodeURIComponent(topic)}/throttle`, { throttle }), onClose);
   return (
     <DialogForm
       title={`Throttle of ${topic}`}

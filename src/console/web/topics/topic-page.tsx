@@ -133,14 +133,7 @@ export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean 
             <ErrorNote error={new ApiError(topic.configsProblem)} />
           ) : (
             <section className="card" aria-label="Configs">
-              <ConfigList
-                title="Configs"
-                type="topic"
-                name={name}
-                entries={topic.configs}
-                readOnly={readOnly}
-                onChanged={query.refetch}
-              />
+              <ConfigList title="Configs" type="topic" name={name} entries={topic.configs} readOnly={readOnly} />
             </section>
           )}
         </>

@@ -1,4 +1,5 @@
-import type { Dated } from "../../shapes";
+import type { Attempt } from "../../attempts";
+import { type Dated, READ_ONLY_POSTS } from "../../shapes";
 import { backend } from "./backend";
 import { signInAgain, withOwnPrincipal } from "./signed-in";
 
@@ -48,25 +49,46 @@ export function describeError(error: unknown): string {
   return error instanceof ApiError && error.advice !== "" ? `${message} ${error.advice}` : message;
 }
 
-export async function ask<T>(path: string): Promise<T> {
-  return parseResponse<T>(backend.ask(path));
+/** Error code for a request that has had no response from the console's server. */
+export const NO_CONSOLE = "NO_CONSOLE";
+
+/** Reads something. A request with a body must be one that changes nothing. */
+export async function ask<T>(path: string, body?: object): Promise<T> {
+  return parseResponse<T>(askRaw(path, body));
 }
 
-export async function command<T>(path: string, body: unknown): Promise<T> {
-  return parseResponse<T>(backend.command(path, body));
+/** Like `ask`, for a response that need not be JSON. */
+export function askRaw(path: string, body?: object): Promise<Response> {
+  if (body === undefined) return backend.ask(path);
+  const isPreview = /(-preview|\/check)$/.test(path) || ("dryRun" in body && body.dryRun === true);
+  if (!isPreview && !READ_ONLY_POSTS.has(path.split("?")[0])) throw new Error(`${path} needs useChange.`);
+  return backend.command(path, body);
+}
+
+/** Sends a request that changes something. The console's pages use `useChange` instead. */
+export async function command<T>(path: string, body: unknown, attempt?: Attempt): Promise<T> {
+  return parseResponse<T>(backend.command(path, body, attempt));
+}
+
+function noConsole(): ApiError {
+  return new ApiError({
+    error: "The console's server is not responding.",
+    code: NO_CONSOLE,
+    advice: "Check that `holdfast up` or `holdfast console` is still running.",
+  });
 }
 
 async function parseResponse<T>(pending: Promise<Response>): Promise<T> {
   let response: Response;
+  let text: string;
   try {
     response = await pending;
+    text = await response.text();
   } catch {
-    throw new ApiError({
-      error: "The console's server is not responding.",
-      advice: "Check that `holdfast up` or `holdfast console` is still running.",
-    });
+    throw noConsole();
   }
-  const text = await response.text();
+  // These come from a proxy, because the console's routes do not use them.
+  if ([502, 503, 504].includes(response.status)) throw noConsole();
   let body: unknown = null;
   try {
     body = JSON.parse(text);

@@ -1,3 +1,4 @@
+import { ATTEMPT_HEADER } from "../../attempts";
 import type { Backend } from "../../backend";
 import type { ConsoleEvent, Hello } from "../../event";
 import { CLUSTER_PATH } from "./chosen-cluster";
@@ -10,10 +11,14 @@ const server: Backend = {
 
   ask: (path) => fetch(CLUSTER_PATH + path, { headers: keyHeader() }),
 
-  command: (path, body) =>
+  command: (path, body, attempt) =>
     fetch(CLUSTER_PATH + path, {
       method: "POST",
-      headers: { "Content-Type": "application/json", ...keyHeader() },
+      headers: {
+        "Content-Type": "application/json",
+        ...keyHeader(),
+        ...(attempt && { [ATTEMPT_HEADER]: `${attempt.id};${attempt.ageMs}` }),
+      },
       body: JSON.stringify(body),
     }),
 

@@ -1,9 +1,10 @@
-import { useMutation, useQuery } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useEffect, useRef, useState } from "react";
 import { mayLoseRecords, previewLines } from "../../retention-text";
 import type { ConfigEntry, RetentionPreview } from "../../shapes";
 import { configQuantity } from "../../units";
-import { command } from "./api";
+import { ask } from "./api";
+import { useChange } from "./change";
 import { Equivalent } from "./equivalent";
 import { DialogForm, ErrorNote, withCode } from "./parts";
 
@@ -18,36 +19,36 @@ interface ConfigLineProps {
   readonly path: string;
   /** Text that says where the value comes from; undefined for a default value. */
   readonly source?: string;
-  onChanged(): Promise<void>;
 }
 
 /**
  * Shows a config with its value, default and description. The user can change the value in place.
  */
-export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onChanged }: ConfigLineProps) {
+export function ConfigLine({ entry, isOwn, readOnly, resource, path, source }: ConfigLineProps) {
   const [value, setValue] = useState<string | null>(null);
   const [isResetting, setIsResetting] = useState(false);
   /** A new value and what it would delete, while the user is asked about it. */
   const [loss, setLoss] = useState<{ next: string; found: RetentionPreview } | null>(null);
   const preview = async (next: string | null): Promise<RetentionPreview | null> => {
     if (resource.startsWith("group/")) return null;
-    const found = await command<RetentionPreview>(`${path}-preview`, { key: entry.name, value: next });
+    const found = await ask<RetentionPreview>(`${path}-preview`, { key: entry.name, value: next });
     return mayLoseRecords(found) ? found : null;
   };
-  const save = async (next: string): Promise<void> => {
-    await command(path, { key: entry.name, value: next });
+  const stopEditing = (): void => {
     setLoss(null);
     setValue(null);
-    await onChanged();
+    change.reset();
+    confirm.reset();
   };
-  const change = useMutation({
-    mutationFn: async (next: string) => {
+  const change = useChange(
+    async (send, next: string) => {
       const found = await preview(next);
-      if (found === null) await save(next);
-      else setLoss({ next, found });
+      if (found === null) await send(path, { key: entry.name, value: next });
+      return found && { next, found };
     },
-  });
-  const confirm = useMutation({ mutationFn: save });
+    (warning) => (warning === null ? stopEditing() : setLoss(warning)),
+  );
+  const confirm = useChange((send) => send(path, { key: entry.name, value: loss?.next }), stopEditing);
   const resetLoss = useQuery({
     queryKey: ["config-preview", resource, entry.name],
     queryFn: () => preview(null),
@@ -56,15 +57,14 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
     staleTime: 0,
     retry: false,
   });
-  const reset = useMutation({
-    mutationFn: () => command(path, { key: entry.name, value: null }),
-    onSuccess: async () => {
+  const reset = useChange(
+    (send) => send(path, { key: entry.name, value: null }),
+    () => {
       setIsResetting(false);
-      await onChanged();
       // Move the focus, because the button that opened the dialog disappears.
       changeButton.current?.focus();
     },
-  });
+  );
   const quantity = configQuantity(entry.name, entry.value);
   const isEditing = value !== null;
   const wasEditing = useRef(false);
@@ -97,8 +97,8 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
             value={value}
             onChange={(event) => setValue(event.target.value)}
             onKeyDown={({ key }) => {
-              if (key === "Enter" && !change.isPending) change.mutate(value);
-              if (key === "Escape") setValue(null);
+              if (key === "Enter") change.start(value);
+              if (key === "Escape") stopEditing();
             }}
           />
         )}
@@ -115,10 +115,10 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
           </span>
         ) : (
           <span className="buttons">
-            <button type="button" className="primary" onClick={() => change.mutate(value)}>
+            <button type="button" className="primary" onClick={() => change.start(value)}>
               Set
             </button>
-            <button type="button" onClick={() => setValue(null)}>
+            <button type="button" onClick={stopEditing}>
               Cancel
             </button>
           </span>
@@ -150,7 +150,7 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
           title={`Set ${entry.name} to ${loss.next}`}
           action="Set it and delete records"
           isDanger
-          work={{ ...confirm, mutate: () => confirm.mutate(loss.next) }}
+          work={confirm}
           onClose={() => setLoss(null)}
         >
           <LossNote preview={loss.found} />

@@ -21,11 +21,10 @@ interface ConfigListProps {
   readonly name: string;
   readonly entries: readonly ConfigEntry[];
   readonly readOnly: boolean;
-  onChanged(): Promise<unknown>;
 }
 
 /** Lists the configs of a topic, broker or group, beginning with those that have been changed. */
-export function ConfigList({ title, type, name, entries, readOnly, onChanged }: ConfigListProps) {
+export function ConfigList({ title, type, name, entries, readOnly }: ConfigListProps) {
   const { q = "", all } = useSearch({ strict: false });
   const navigate = useNavigate();
   const set = (change: { q?: string; all?: string }): void =>
@@ -64,7 +63,6 @@ export function ConfigList({ title, type, name, entries, readOnly, onChanged }: 
             resource={`${type}/${name}`}
             path={`/api/${type}s/${encodeURIComponent(name)}/config`}
             source={SOURCES[entry.source]}
-            onChanged={async () => void (await onChanged())}
           />
         ))}
       </ul>

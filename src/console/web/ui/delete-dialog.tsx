@@ -1,7 +1,6 @@
-import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
-import { command } from "./api";
+import { useChange } from "./change";
 import { Equivalent } from "./equivalent";
 import { DialogForm } from "./parts";
 
@@ -20,14 +19,10 @@ interface DeleteDialogProps {
  */
 export function DeleteDialog({ kind, name, children, onClose }: DeleteDialogProps) {
   const navigate = useNavigate();
-  const client = useQueryClient();
   const [typed, setTyped] = useState("");
-  const remove = useMutation({
-    mutationFn: () => command(`/api/${kind}/${encodeURIComponent(name)}/delete`, { typed }),
-    onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: [kind] });
-      await navigate({ to: `/${kind}`, search: kind === "topics" ? { deleted: name } : {} });
-    },
+  const remove = useChange(async (send) => {
+    await send(`/api/${kind}/${encodeURIComponent(name)}/delete`, { typed });
+    await navigate({ to: `/${kind}`, search: kind === "topics" ? { deleted: name } : {} });
   });
   return (
     <DialogForm

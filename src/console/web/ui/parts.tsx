@@ -1,6 +1,7 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { formatDuration } from "../../units";
 import { ApiError, isDenial } from "./api";
+import type { Change } from "./change";
 import { brokerColour } from "./theme";
 
 export { count, counted, formatBytes } from "../../units";
@@ -154,11 +155,7 @@ interface DialogFormProps {
   readonly isIncomplete?: boolean;
   /** Fields that show their own errors, so that the form does not repeat them. */
   readonly fields?: readonly string[];
-  readonly work: {
-    readonly isPending: boolean;
-    readonly error: unknown;
-    mutate(): void;
-  };
+  readonly work: Change<unknown>;
   onClose(): void;
   readonly children: ReactNode;
 }
@@ -175,7 +172,7 @@ export function DialogForm(props: DialogFormProps) {
         className="form"
         onSubmit={(event) => {
           event.preventDefault();
-          work.mutate();
+          work.start();
         }}
       >
         {children}

@@ -1,7 +1,6 @@
-import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import type { KeptEntry } from "../../shapes";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm } from "../ui/parts";
 
@@ -9,16 +8,16 @@ interface PurgeDialogProps {
   readonly entry: KeptEntry;
   /** Whether the same topic has other entries, which are erased too. */
   readonly hasOthers: boolean;
-  onPurged(missingBrokers: readonly number[]): Promise<void>;
+  onPurged(missingBrokers: readonly number[]): void;
   onClose(): void;
 }
 
 export function PurgeDialog({ entry: { id, topic }, hasOthers, onPurged, onClose }: PurgeDialogProps) {
   const [typed, setTyped] = useState("");
-  const work = useMutation({
-    mutationFn: () => command<{ missingBrokers: readonly number[] }>("/api/undo/purge", { id, typed }),
-    onSuccess: ({ missingBrokers }) => onPurged(missingBrokers),
-  });
+  const work = useChange(
+    (send) => send<{ missingBrokers: readonly number[] }>("/api/undo/purge", { id, typed }),
+    ({ missingBrokers }) => onPurged(missingBrokers),
+  );
   return (
     <DialogForm
       title={`Purge what is kept of ${topic}`}

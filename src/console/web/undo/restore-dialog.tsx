@@ -1,8 +1,7 @@
-import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { missingText } from "../../../core/undo/missing";
 import type { KeptEntry, UndoProgress, UndoResult } from "../../shapes";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, DialogForm, FieldError, findFieldError } from "../ui/parts";
 
@@ -10,7 +9,7 @@ interface RestoreDialogProps {
   /** The entry as it was when the dialog opened. A restore changes it, and may remove it from the list. */
   readonly entry: KeptEntry;
   readonly progress: UndoProgress | null;
-  onRestored(result: UndoResult): Promise<void>;
+  onRestored(result: UndoResult): void;
   onClose(): void;
 }
 
@@ -23,10 +22,10 @@ export function RestoreDialog({ entry, progress, onRestored, onClose }: RestoreD
   const [typed, setTyped] = useState("");
   const [acceptLoss, setAcceptLoss] = useState(false);
   const name = replace ? topic : otherName.trim();
-  const work = useMutation({
-    mutationFn: () => command<UndoResult>("/api/undo/restore", { id, name, replace, typed, acceptLoss }),
-    onSuccess: onRestored,
-  });
+  const work = useChange(
+    (send) => send<UndoResult>("/api/undo/restore", { id, name, replace, typed, acceptLoss }),
+    onRestored,
+  );
   const nameError = findFieldError(work.error, "name");
   return (
     <DialogForm

@@ -1,9 +1,8 @@
-import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { isSetAside } from "../../../core/storage/retained/retained-copy";
 import type { ListedCopy } from "../../shapes";
 import { formatOffsets } from "../../units";
-import { command } from "../ui/api";
+import { useChange } from "../ui/change";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { BrokerTag, counted, Dialog, DialogForm, formatBytes } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
@@ -67,7 +66,7 @@ export function RetainedCopies({ copies, onOpen }: { copies: readonly ListedCopy
 interface CopyDialogProps {
   readonly copy: ListedCopy;
   readonly readOnly: boolean;
-  onErased(message: string): Promise<void>;
+  onErased(message: string): void;
   onClose(): void;
 }
 
@@ -75,10 +74,10 @@ interface CopyDialogProps {
 export function CopyDialog({ copy, readOnly, onErased, onClose }: CopyDialogProps) {
   const { broker, path, topic } = copy;
   const [typed, setTyped] = useState("");
-  const work = useMutation({
-    mutationFn: () => command("/api/undo/erase", { broker, path, typed }),
-    onSuccess: () => onErased(`Erased the copy of ${labelOf(copy)}.`),
-  });
+  const work = useChange(
+    (send) => send("/api/undo/erase", { broker, path, typed }),
+    () => onErased(`Erased the copy of ${labelOf(copy)}.`),
+  );
   const title = `Copy of ${labelOf(copy)}`;
   if (readOnly || copy.commands.erase === null || !isSetAside(copy))
     return (
