@@ -1,5 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { useEffect, useRef, useState } from "react";
+import { flushSync } from "react-dom";
 import { mayLoseRecords, previewLines } from "../../retention-text";
 import type { ConfigEntry, RetentionPreview } from "../../shapes";
 import { configQuantity } from "../../units";
@@ -60,7 +61,7 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source }: C
   const reset = useChange(
     (send) => send(path, { key: entry.name, value: null }),
     () => {
-      setIsResetting(false);
+      flushSync(() => setIsResetting(false));
       // Move the focus, because the button that opened the dialog disappears.
       changeButton.current?.focus();
     },
