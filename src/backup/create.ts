@@ -11,7 +11,8 @@ import { loadDigest } from "../runtime/codecs/digest.ts";
 import { Failure, NoResponseFailure } from "../runtime/failure.ts";
 import { RELEASE } from "../runtime/release.ts";
 import { isCompacted } from "./early-deletions.ts";
-import { History } from "./history.ts";
+import { History, listText } from "./history.ts";
+import { ObjectFiles } from "./object-files.ts";
 import { inParallel } from "./parallel.ts";
 import { Damage } from "./repository.ts";
 import { type Removal, RepositoryWriter } from "./repository-writer.ts";
@@ -30,6 +31,8 @@ export interface CreateOptions {
   readonly localOnly?: boolean;
   /** Number of backups to keep, including the new one. Default: all. */
   readonly keep?: number;
+  /** Time for which the caller keeps the moments of a base, in ms. Default: for ever. */
+  readonly keepMs?: number;
   /** Whether rounds will build on the backup. Its caller then removes what is unused. */
   readonly isBase?: boolean;
   /** Default: the cuts of a Holdfast cluster. */
@@ -43,6 +46,8 @@ export interface CreatedBackup {
   readonly cut: Cut;
   /** Size of the records that were copied. */
   readonly copiedBytes: number;
+  /** Names of the objects of earlier backups that turned out to be damaged. This backup does not depend on them. */
+  readonly damaged: readonly string[];
   /** The removals before and after the backup. */
   readonly removals: readonly Removal[];
 }
@@ -66,7 +71,7 @@ export async function createBackup(
     requireRestorable(cut.image);
     const { keep } = options;
     const rotation = keep === undefined ? unused : ({ ...unused, kind: "rotation", keep } as const);
-    const attempt = async (writer: RepositoryWriter): Promise<CreatedBackup> => {
+    const attempt = async (writer: RepositoryWriter, isRepair = false): Promise<CreatedBackup> => {
       const history = await History.read(writer.repository);
       await history.requireSameCluster(cut);
       const add = (): ReturnType<typeof addBackup> => addBackup(admin, writer, history, cut, { ...options, source });
@@ -77,7 +82,14 @@ export async function createBackup(
         await writer.remove(unused);
         throw error;
       });
-      return { ...created, removals: [before, await writer.remove(rotation)] };
+      const removals = [before, await writer.remove(rotation)];
+      const damage = removals[1].kept.find(({ reason }) => reason === "damaged");
+      if (damage === undefined || (await ObjectFiles.list(store)).hasAll(created.manifest))
+        return { ...created, removals };
+      if (isRepair) throw new Failure(damage.detail, `Check the disk or the server behind ${store.location}.`);
+      // The rotation has recorded the damage, so another backup copies these records again.
+      const repaired = await attempt(writer, true);
+      return { ...repaired, removals: [...removals, ...repaired.removals] };
     };
     return await RepositoryWriter.use(store, cut.clusterId, (writer) =>
       attempt(writer).catch(async (error: unknown) => {
@@ -102,6 +114,7 @@ async function addBackup(
   options: CreateOptions & { readonly source: CutSource },
 ): Promise<Omit<CreatedBackup, "removals">> {
   let copiedBytes = 0;
+  const files = await writer.openObjects();
   const context: CopyContext = {
     admin,
     reader: new LogReader(admin, loadDigest()),
@@ -112,14 +125,15 @@ async function addBackup(
       writer.repository
         .read(object, "")
         .catch((error: unknown) => (error instanceof Damage ? null : Promise.reject(error))),
-    rewrite: (bytes) => writer.write(bytes),
+    rewrite: (bytes) => files.write(bytes),
     write(bytes) {
       copiedBytes += bytes.length;
       options.onProgress?.(bytes.length);
-      return writer.write(bytes);
+      return files.write(bytes);
     },
   };
-  const earlier = await history.logs(options.full !== true);
+  const { damaged, to: readBackTo } = await history.readBack(files, firstCut, options);
+  const earlier = history.logs(files, options.full !== true);
   const { lanes = 1 } = writer.repository.store;
   const { cut, copies } = await copyLogs(context, { source: options.source, lanes }, firstCut, earlier);
   await history.requireSameCluster(cut);
@@ -153,7 +167,7 @@ async function addBackup(
     clusterId: cut.clusterId,
     restoredClusterId: newUuid(),
     lacksUsers: cut.lacksUsers,
-    metadata: await writer.write(cut.metadata),
+    metadata: await files.write(cut.metadata),
     logs,
     hasUsers: cut.image.scram.size > 0,
     isLocalOnly: context.isLocalOnly,
@@ -161,11 +175,17 @@ async function addBackup(
     losses: await history.losses({ ...cut, logs }, lost),
     deletions: await history.deletions(cut, logs),
     highestProducerId: Math.max(history.highestProducerId, context.reader.highestProducerId),
+    readBackTo,
     ...(options.isBase && { isBase: options.isBase }),
     ...(cut.flaw !== null && { flaw: cut.flaw }),
   };
   await writer.commit(manifest);
-  return { manifest, cut, copiedBytes };
+  return { manifest, cut, copiedBytes, damaged };
+}
+
+/** Reports the objects in `CreatedBackup.damaged`. */
+export function repairText(damaged: readonly string[]): string {
+  return `Found damage in ${listText(damaged)}. The new backup has these records from the cluster. Earlier backups may be unusable: \`holdfast backup verify --id ID\` checks one.`;
 }
 
 function carriedForward(name: LogName, earlier: EarlierLog | undefined): SavedLog {

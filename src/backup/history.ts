@@ -7,6 +7,9 @@ import { REMOTE_METADATA_TOPIC } from "../core/config/tiered-storage.ts";
 import type { MetadataImage } from "../core/metadata/image.ts";
 import { Failure } from "../runtime/failure.ts";
 import { findEarlyDeletions } from "./early-deletions.ts";
+import { type ObjectFiles, objectName } from "./object-files.ts";
+import { inParallel } from "./parallel.ts";
+import { nextToRead, type Pace, shareToRead } from "./read-back.ts";
 import type { Repository } from "./repository.ts";
 
 const MAX_NAMED = 5;
@@ -67,14 +70,37 @@ export class History {
     );
   }
 
-  /** Returns each log as the newest backup has it, and as the newest with all remote records has it. */
-  async logs(isReusable: boolean): Promise<Map<string, EarlierLog[]>> {
-    const isPresent = await this.repository.presence();
-    const bases = [this.manifests.at(-1), this.manifests.findLast(({ missing = [] }) => missing.length === 0)];
+  /** Reads back those of the reusable objects whose turn it is. Returns the names of the damaged ones. */
+  async readBack(
+    files: ObjectFiles,
+    { takenAt }: Cut,
+    limits: Pick<Pace, "keep" | "keepMs">,
+  ): Promise<{ damaged: string[]; to: number }> {
+    const { lanes = 1, isMetered = false } = this.repository.store;
+    const { takenAt: previousMs = takenAt, readBackTo: from = 0 } = this.manifests.at(-1) ?? {};
+    const share = shareToRead({ ...limits, elapsedMs: Math.abs(takenAt - previousMs), isMetered });
+    const chunks = this.reusable().flatMap(({ logs }) => logs.flatMap((log) => log.chunks));
+    const { objects, to } = nextToRead(
+      chunks.filter((chunk) => files.has(chunk)),
+      from,
+      share,
+    );
+    const areIntact = await inParallel(objects, lanes, (object) => files.isIntact(object));
+    return { damaged: objects.filter((_, at) => !areIntact[at]).map(objectName), to };
+  }
+
+  /** Returns the newest backup, and the newest with all remote records. */
+  private reusable(): Manifest[] {
+    const found = [this.manifests.at(-1), this.manifests.findLast(({ missing = [] }) => missing.length === 0)];
+    return [...new Set(found.filter((each) => each !== undefined))];
+  }
+
+  /** Returns each log as the reusable backups have it. */
+  logs(files: ObjectFiles, isReusable: boolean): Map<string, EarlierLog[]> {
     const found = new Map<string, EarlierLog[]>();
-    for (const { id: backupId, logs } of new Set(bases.filter((each) => each !== undefined))) {
+    for (const { id: backupId, logs } of this.reusable()) {
       for (const log of logs) {
-        const absent = log.chunks.findIndex((chunk) => !isPresent(chunk));
+        const absent = log.chunks.findIndex((chunk) => !files.has(chunk));
         const present = absent < 0 ? log.chunks : log.chunks.slice(0, absent);
         const reusable = isReusable ? present : [];
         found.set(keyOf(log), [...(found.get(keyOf(log)) ?? []), { ...log, backupId, present, reusable }]);
@@ -137,7 +163,7 @@ export class History {
   }
 }
 
-function listText(things: readonly string[]): string {
+export function listText(things: readonly string[]): string {
   const more = things.length > MAX_NAMED ? ` and ${things.length - MAX_NAMED} more` : "";
   return things.slice(0, MAX_NAMED).join(", ") + more;
 }

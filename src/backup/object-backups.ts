@@ -8,12 +8,10 @@ export const PLAIN_NAME = /^\w[\w.-]*$/;
 /** Backups in an object store. Each kind of store excludes other writers in its own way. */
 export abstract class ObjectBackups<Objects extends ObjectStore> implements BackupStore {
   readonly location: string;
-  readonly verifiesWrites: boolean;
   protected readonly objects: Objects;
 
   constructor(objects: Objects) {
     this.location = objects.location;
-    this.verifiesWrites = objects.verifiesWrites;
     this.objects = objects;
   }
 

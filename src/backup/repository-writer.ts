@@ -1,14 +1,22 @@
 import { randomUUID } from "node:crypto";
-import { encodeManifest, type Manifest, objectsOf, type StoredObject, sha256Of } from "../admin/backup/manifest.ts";
+import { encodeManifest, type Manifest, objectsOf } from "../admin/backup/manifest.ts";
 import { assert } from "../core/base/assert.ts";
 import { Failure } from "../runtime/failure.ts";
+import { ObjectFiles, objectName } from "./object-files.ts";
 import { inParallel } from "./parallel.ts";
-import { manifestName, objectName, ownerOfManifests, Repository, stampOf } from "./repository.ts";
-import { type Candidate, type Kept, planRotation, type RotationScope, SINGLE_BACKUPS } from "./rotation.ts";
+import { manifestName, ownerOfManifests, Repository, stampOf } from "./repository.ts";
+import {
+  type Candidate,
+  type Kept,
+  planRotation,
+  type RotationScope,
+  replacementsOf,
+  SINGLE_BACKUPS,
+} from "./rotation.ts";
 import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.ts";
 import { baseOfChain, type Chain, chainName } from "./rounds/round.ts";
 import { Timeline } from "./rounds/timeline.ts";
-import { type BackupStore, FULL_ADVICE, fits, OBJECTS, PlaceFull, RESERVE, RETIRED, STAMP } from "./store.ts";
+import { type BackupStore, FULL_ADVICE, fits, PlaceFull, RESERVE, RETIRED, STAMP } from "./store.ts";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
 const WRITER = ".latest-writer";
@@ -91,18 +99,17 @@ export class RepositoryWriter {
     return RepositoryWriter.use(store, clusterId, work).finally(unlock);
   }
 
-  /** Stores an object. An existing copy is replaced, because it may be damaged. */
-  async write(bytes: Uint8Array): Promise<StoredObject> {
+  /** Lists the objects, for a backup that adds to them. */
+  openObjects(): Promise<ObjectFiles> {
     if (this.unnamedBefore !== null) throw new PlaceFull(`${this.store.location} is full.`, FULL_ADVICE);
-    const object = { sha256: sha256Of(bytes), bytes: bytes.length };
-    await this.store.put(objectName(object), bytes);
-    return object;
+    return ObjectFiles.list(this.store);
   }
 
   async commit(manifest: Manifest): Promise<void> {
     const { repository } = this;
     const ids = await repository.ids();
-    if (!objectsOf(manifest).every(await repository.presence()) || ids.includes(manifest.id)) throw this.raceFailure();
+    const files = await ObjectFiles.list(this.store);
+    if (!files.hasAll(manifest) || ids.includes(manifest.id)) throw this.raceFailure();
     await this.requireLatest();
     const [name, bytes] = [manifestName(manifest.id), encodeManifest(manifest)];
     await this.store.putNew(name, bytes);
@@ -118,7 +125,7 @@ export class RepositoryWriter {
   async remove(reason: RemovalReason): Promise<Removal> {
     const { repository, store } = this;
     // The objects are listed first, so that the manifests of all that are in use can be read afterwards.
-    const sizes = await store.list(OBJECTS);
+    const files = await ObjectFiles.list(store);
     const ids = (await repository.ids()).filter((id) => !reason.unrecorded?.includes(id));
     const graceFromMs = reason.kind === "request" || reason.isFull ? Number.POSITIVE_INFINITY : reason.nowMs;
     const { spared, expired, bases } = await this.retired(graceFromMs);
@@ -126,8 +133,8 @@ export class RepositoryWriter {
     const newestBase = timeline.head.round?.chain.base ?? 0;
     let plan: Pick<Removal, "backups" | "kept"> = { backups: [], kept: [] };
     if (reason.kind === "request") plan = { backups: ids.filter((id) => id === reason.id), kept: [] };
-    if (reason.kind === "rotation") plan = await this.checkedRotation(ids, sizes, reason.keep, SINGLE_BACKUPS);
-    if (reason.kind === "expiry") plan = await this.checkedRotation(ids, sizes, 1, expiryScope(timeline, reason));
+    if (reason.kind === "rotation") plan = await this.checkedRotation(ids, files, reason.keep, SINGLE_BACKUPS);
+    if (reason.kind === "expiry") plan = await this.checkedRotation(ids, files, 1, expiryScope(timeline, reason));
     const { backups, kept } = plan;
     if (backups.includes(newestBase))
       throw new Failure(
@@ -135,7 +142,7 @@ export class RepositoryWriter {
         "It can be removed once `holdfast backup run` has made the next base.",
       );
     const remaining = ids.filter((id) => !backups.includes(id));
-    const unused = new Map(sizes);
+    const unused = new Map(files.sizes);
     for (const id of remaining.toReversed()) {
       if (unused.size === 0) break;
       const manifest = await repository.manifest(id);
@@ -158,7 +165,7 @@ export class RepositoryWriter {
       ({ base }) => base < newestBase && !remaining.includes(base) && !spared.has(chainName(base)),
     );
     for (const [name, size] of await unusedRounds(timeline, chains)) unused.set(name, size);
-    await this.removeObjects([...unused.keys()]);
+    await this.removeObjects([...unused.keys()].flatMap((name) => files.filesOf(name)));
     // Without its summary, the rounds of a chain that outlasted a later base would count as that base's lost rounds.
     const hasOutlasted = (chain: Chain): boolean =>
       timeline.chains.some(({ base, last }) => base > chain.base && last < chain.last && remaining.includes(base));
@@ -226,45 +233,45 @@ export class RepositoryWriter {
     };
   }
 
-  /** Plans a rotation, and reads back the objects by which the remaining backups differ from the removed ones. */
+  /**
+   * Plans a rotation, and reads back the objects that a replacement has beyond each removed backup. If one that they
+   * share is damaged, the removed backup could not have been restored either.
+   */
   private async checkedRotation(
     ids: readonly number[],
-    sizes: ReadonlyMap<string, number>,
+    files: ObjectFiles,
     keep: number,
     scope: RotationScope,
   ): Promise<{ backups: number[]; kept: Kept[] }> {
     const { repository, store } = this;
-    const candidates = await this.candidates(ids, sizes);
+    const candidates = await this.candidates(ids, files);
     const plan = planRotation(candidates, keep, scope);
-    const oldest = plan.backups.at(0);
-    if (oldest === undefined || store.verifiesWrites === true) return plan;
-    const seen = new Set(objectsOf(await repository.choose(oldest)).map(objectName));
-    for (const id of ids.filter((each) => each > oldest && !plan.backups.includes(each))) {
-      if (!scope.mayReplace(candidates.get(id) as Candidate)) continue;
-      for (const object of objectsOf(await repository.choose(id))) {
+    const remaining = ids.flatMap((id) => (plan.backups.includes(id) ? [] : (candidates.get(id) ?? [])));
+    const read = new Set<string>();
+    for (const old of plan.backups) {
+      const [{ id }] = replacementsOf(candidates.get(old) as Candidate, remaining, scope);
+      const shared = new Set(objectsOf(await repository.choose(old)).map(objectName));
+      const damaged = await inParallel(objectsOf(await repository.choose(id)), store.lanes ?? 1, async (object) => {
         const name = objectName(object);
-        // The plan has already taken missing and truncated objects into account.
-        if (seen.has(name) || sizes.get(name) !== object.bytes) continue;
-        seen.add(name);
-        if (sha256Of((await store.get(name)) ?? "") === object.sha256) continue;
-        const detail = `${name} of backup ${id} is damaged, so nothing is removed. Run \`holdfast backup create --full\`.`;
-        return { backups: [], kept: [...plan.kept, { id, reason: "damaged", detail }] };
-      }
+        if (shared.has(name) || read.has(name)) return [];
+        read.add(name);
+        return (await files.isIntact(object)) ? [] : name;
+      });
+      const name = damaged.flat().at(0);
+      if (name === undefined) continue;
+      const detail = `${name} of backup ${id} is damaged, so nothing is removed.`;
+      return { backups: [], kept: [...plan.kept, { id, reason: "damaged", detail }] };
     }
     return plan;
   }
 
-  private async candidates(
-    ids: readonly number[],
-    sizes: ReadonlyMap<string, number>,
-  ): Promise<Map<number, Candidate | null>> {
+  private async candidates(ids: readonly number[], files: ObjectFiles): Promise<Map<number, Candidate | null>> {
     const candidates = new Map<number, Candidate | null>(ids.map((id) => [id, null]));
     for (const id of ids) {
       const manifest = await this.repository.manifest(id);
       if (manifest === null) continue;
       const { logs: _logs, ...rest } = manifest;
-      const hasAllObjects = objectsOf(manifest).every((object) => sizes.get(objectName(object)) === object.bytes);
-      candidates.set(id, { ...rest, hasAllObjects });
+      candidates.set(id, { ...rest, hasAllObjects: files.hasAll(manifest) });
     }
     return candidates;
   }

@@ -5,9 +5,10 @@ import { ProtocolError } from "../core/protocol/protocol-error.ts";
 import { decodeBootstrap } from "../core/server/bootstrap-file.ts";
 import { NodeCompression } from "../runtime/codecs/compression.ts";
 import { Failure } from "../runtime/failure.ts";
+import { objectName, readRepaired } from "./object-files.ts";
 import { inParallel } from "./parallel.ts";
 import { baseOfChain, CHAINS, chainName } from "./rounds/round.ts";
-import { type BackupStore, MANIFESTS, OBJECTS, RETIRED, STAMP } from "./store.ts";
+import { type BackupStore, MANIFESTS, RETIRED, STAMP } from "./store.ts";
 
 const FORMAT = "holdfast-backup";
 const VERSION = 1;
@@ -131,18 +132,14 @@ export class Repository {
   async read(object: StoredObject, what: string, name = objectName(object)): Promise<Uint8Array> {
     const bytes = await this.store.get(name);
     if (bytes !== null && sha256Of(bytes) === object.sha256) return bytes;
+    const repaired = name === objectName(object) ? await readRepaired(this.store, object) : null;
+    if (repaired !== null) return repaired;
     throw new Damage(name, bytes === null ? "missing" : "damaged", what);
   }
 
   /** Returns the metadata of a backup. */
   async image(manifest: Manifest): Promise<MetadataImage> {
     return decodeImage(await this.read(manifest.metadata, "The metadata"), manifest);
-  }
-
-  /** Returns a test for whether an object now exists with its full size. */
-  async presence(): Promise<(object: StoredObject) => boolean> {
-    const sizes = await this.store.list(OBJECTS);
-    return (object) => sizes.get(objectName(object)) === object.bytes;
   }
 }
 
@@ -182,8 +179,4 @@ function parseStamp(bytes: Uint8Array): Record<string, unknown> {
 
 export function manifestName(id: number): string {
   return `${MANIFESTS}/${String(id).padStart(6, "0")}.json`;
-}
-
-export function objectName({ sha256 }: StoredObject): string {
-  return `${OBJECTS}/${sha256}`;
 }

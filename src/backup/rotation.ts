@@ -52,7 +52,6 @@ export function planRotation(
     const detail = `Backup ${id} and those before it are kept, because later backups lack ${what}.`;
     return { id, reason: "loss", detail };
   });
-  const complete = all.filter((each) => flawOf(each) === null && each.hasAllObjects && scope.mayReplace(each));
   const backups: number[] = [];
   const firstKept = all.filter(scope.mayReplace).at(-keep)?.id ?? 0;
   for (const old of all.filter((each) => each.id < firstKept && scope.mayGo(each))) {
@@ -64,11 +63,18 @@ export function planRotation(
       kept.push(held);
       continue;
     }
-    const replacing = complete.filter((each) => each.id > id && isReplacement(each, old));
-    if (replacing.length >= keep) backups.push(id);
+    if (replacementsOf(old, all, scope).length >= keep) backups.push(id);
     else kept.push({ id, reason: "not-replaced", detail: NOT_REPLACED });
   }
   return { backups, kept };
+}
+
+/** Returns those of `backups` that count as a replacement for `old`. */
+export function replacementsOf(old: Candidate, backups: readonly Candidate[], scope: RotationScope): Candidate[] {
+  const isComplete = (each: Candidate): boolean => flawOf(each) === null && each.hasAllObjects;
+  return backups.filter(
+    (each) => each.id > old.id && scope.mayReplace(each) && isComplete(each) && isReplacement(each, old),
+  );
 }
 
 export function deletionText({ id, what, until }: Deletion): string {

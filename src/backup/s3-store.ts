@@ -3,17 +3,25 @@ import type { S3Settings } from "../core/config/s3-settings.ts";
 import { Failure, messageOf } from "../runtime/failure.ts";
 import { S3Error } from "../runtime/objects/s3-errors.ts";
 import { S3Objects } from "../runtime/objects/s3-objects.ts";
-import { clearInterval, setInterval } from "../runtime/time/real-time.ts";
+import { clearInterval, monotonicNs, setInterval } from "../runtime/time/real-time.ts";
 import { ObjectBackups, PLAIN_NAME } from "./object-backups.ts";
 import { ownerOfManifests } from "./repository.ts";
-import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, STAMP } from "./store.ts";
+import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, PlaceRefuses, STAMP } from "./store.ts";
+
+/** Time after which rejected credentials are final, although each rejection has them read again. */
+const REFUSAL_NS = 60e9;
 
 /** Keeps backups under a prefix of an S3 bucket, in the same layout as in a directory. */
 export class S3Store extends ObjectBackups<S3Objects> {
   readonly lanes = 8;
+  readonly isMetered = true;
+  private readonly nowNs: () => number;
+  /** Time of the first rejection of the credentials since a request succeeded, in ns; null if there has been none. */
+  private refusedNs: number | null = null;
 
-  constructor(place: S3Settings) {
+  constructor(place: S3Settings, nowNs = monotonicNs) {
     super(new S3Objects(place));
+    this.nowNs = nowNs;
   }
 
   /** Each writer stores its lease before it looks for others, so at most one of two finds none. */
@@ -67,10 +75,19 @@ export class S3Store extends ObjectBackups<S3Objects> {
     await this.remove(others.map(({ name }) => LEASE_PREFIX + name));
   }
 
+  protected override async at<R>(name: string, operation: () => Promise<R>): Promise<R> {
+    const result = await super.at(name, operation);
+    this.refusedNs = null;
+    return result;
+  }
+
   protected explain(error: unknown): Failure {
     if (error instanceof S3Error && error.isFull)
       return new PlaceFull(`${this.location} is full: ${error.message}.`, `${error.advice}. ${FULL_ADVICE}`);
     const advice = error instanceof S3Error ? `${error.advice}.` : "";
-    return new Failure(`${this.location} cannot be used: ${messageOf(error)}.`, advice);
+    const isRefusal = error instanceof S3Error && error.rejectsCredentials;
+    if (isRefusal) this.refusedNs ??= this.nowNs();
+    const Kind = isRefusal && this.nowNs() - (this.refusedNs ?? 0) >= REFUSAL_NS ? PlaceRefuses : Failure;
+    return new Kind(`${this.location} cannot be used: ${messageOf(error)}.`, advice);
   }
 }

@@ -8,8 +8,8 @@ import { Failure } from "../runtime/failure.ts";
 export interface BackupStore {
   /** The place, for messages. */
   readonly location: string;
-  /** Whether the place compares each object with its checksum as it stores it. */
-  readonly verifiesWrites?: boolean;
+  /** Whether the place may charge for each byte that is read. */
+  readonly isMetered?: boolean;
   /** Number of objects that are best read or written at a time. Default: 1. */
   readonly lanes?: number;
   /** Returns the sizes of the objects directly in `folder`, by their full names. */
@@ -27,6 +27,9 @@ export interface BackupStore {
 
 /** Thrown if a place that had backups is now empty or missing. */
 export class PlaceGone extends Failure {}
+
+/** Thrown if a bucket has kept rejecting the credentials, so that waiting will not help. */
+export class PlaceRefuses extends Failure {}
 
 /** Thrown if a disk is full, or a quota is used up. */
 export class PlaceFull extends Failure {}
@@ -46,6 +49,8 @@ export async function fits(write: Promise<unknown>): Promise<boolean> {
 
 export const MANIFESTS = "backups";
 export const OBJECTS = "objects";
+/** The folder with the new copies of damaged or lost objects. */
+export const REPAIRS = "repairs";
 /** The folder with the lists of objects whose backups were rotated out. Each list is named after its time. */
 export const RETIRED = "retired";
 /** The object that marks a place as Holdfast's. It is written first. */

@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { objectsOf } from "../../src/admin/backup/manifest.ts";
 import { clusterStatus } from "../../src/admin/status.ts";
 import { createBackup } from "../../src/backup/create.ts";
-import { manifestName, objectName } from "../../src/backup/repository.ts";
+import { objectName } from "../../src/backup/object-files.ts";
+import { manifestName } from "../../src/backup/repository.ts";
 import { removeBackup } from "../../src/backup/repository-writer.ts";
 import { presentMoments } from "../../src/backup/rounds/presence.ts";
 import {

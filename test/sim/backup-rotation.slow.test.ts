@@ -5,6 +5,7 @@ import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
 import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.ts";
 import { setRetentionHold } from "../../src/admin/retention/retention.ts";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
+import { Backup } from "../../src/backup/backup.ts";
 import { manifestName } from "../../src/backup/repository.ts";
 import { planRotation } from "../../src/backup/rotation.ts";
 import { SeededRandom } from "../../src/core/base/random.ts";
@@ -131,10 +132,14 @@ test("a backup whose new files cannot be read back replaces no other", async (co
   const broken = context.mock.method(store, "put", (name: string, bytes: Uint8Array) =>
     put(name, Buffer.from(bytes).includes("xxxx") ? bytes.toReversed() : bytes),
   );
-  assert.deepEqual((await scene.backUp()).kept, ["2 damaged"]);
-  broken.mock.restore();
-  assert.deepEqual((await scene.backUp()).kept, ["3 damaged"]);
-  await scene.backUp({ keep: 1, full: true });
+  const putNew = store.putNew.bind(store);
+  const brokenRepair = context.mock.method(store, "putNew", (name: string, bytes: Uint8Array) =>
+    putNew(name, Buffer.from(bytes).includes("xxxx") ? bytes.toReversed() : bytes),
+  );
+  await assert.rejects(scene.backUp(), /of backup 3 is damaged, so nothing is removed/);
+  assert.deepEqual(await (await Backup.open(store, 1)).verify(), []);
+  for (const each of [broken, brokenRepair]) each.mock.restore();
+  await scene.backUp();
   assert.deepEqual(await scene.intact(), [4]);
 });
 

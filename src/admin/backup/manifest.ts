@@ -93,6 +93,8 @@ export interface Manifest {
   readonly isBase?: true;
   /** The highest producer id in any batch that was copied. */
   readonly highestProducerId?: number;
+  /** The position, from 0 to 1, at which the next backup continues to read back the objects that it reuses. */
+  readonly readBackTo?: number;
 }
 
 export function sha256Of(data: Uint8Array | string): string {

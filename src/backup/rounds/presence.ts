@@ -1,6 +1,7 @@
 import { type Manifest, objectsOf, type StoredObject } from "../../admin/backup/manifest.ts";
+import { ObjectFiles, objectName } from "../object-files.ts";
 import { inParallel } from "../parallel.ts";
-import { Damage, manifestName, objectName } from "../repository.ts";
+import { Damage, manifestName } from "../repository.ts";
 import { OBJECTS } from "../store.ts";
 import {
   type Chain,
@@ -153,7 +154,8 @@ export class Presence {
   private async listing(folder: string): Promise<Map<string, number>> {
     const listed = this.listings.get(folder);
     if (listed !== undefined) return listed;
-    const sizes = await this.rounds.repository.store.list(folder);
+    const { store } = this.rounds.repository;
+    const sizes = folder === OBJECTS ? (await ObjectFiles.list(store)).sizes : await store.list(folder);
     this.requests += Math.max(1, Math.ceil(sizes.size / NAMES_PER_REQUEST));
     // Rounds are visited in order, so their earlier folders only take memory.
     for (const each of this.listings.keys()) if (each !== OBJECTS) this.listings.delete(each);

@@ -5,13 +5,13 @@ import type { CutSource } from "../../admin/backup/cut.ts";
 import { lacks } from "../../admin/backup/manifest.ts";
 import { formatBytes } from "../../core/base/text.ts";
 import { Failure } from "../../runtime/failure.ts";
-import { createBackup } from "../create.ts";
+import { createBackup, repairText } from "../create.ts";
 import { type Damage, Repository } from "../repository.ts";
 import { RepositoryWriter, requireOwner } from "../repository-writer.ts";
 import { requireRestorable } from "../restored-records.ts";
 import { Room } from "../room.ts";
 import type { Service } from "../service.ts";
-import { type BackupStore, PlaceFull, PlaceGone, STAMP } from "../store.ts";
+import { type BackupStore, PlaceFull, PlaceGone, PlaceRefuses, STAMP } from "../store.ts";
 import { Audit } from "./audit.ts";
 import type { NewBase } from "./rebase.ts";
 import { momentText, type Round, roundNumberOf } from "./round.ts";
@@ -57,7 +57,8 @@ export async function runBackup(options: RunOptions): Promise<Round> {
         return await operation();
       } catch (error) {
         if (error instanceof PlaceGone && !isGone) isGone = await report(options, null);
-        if (!(error instanceof Failure) || error instanceof BackupEnded || service.isStopping) throw error;
+        const isFinal = error instanceof BackupEnded || error instanceof PlaceRefuses;
+        if (!(error instanceof Failure) || isFinal || service.isStopping) throw error;
         service.warn("round", error);
         if (error instanceof PlaceFull) await room.free();
       }
@@ -183,7 +184,7 @@ class Run {
     const job = work()
       .catch((error: unknown) => {
         const isMisconfigured = error instanceof DeniedFailure && this.writer.base === null;
-        if (!(error instanceof Failure) || isMisconfigured) this.fatal.push(error);
+        if (!(error instanceof Failure) || isMisconfigured || error instanceof PlaceRefuses) this.fatal.push(error);
         else if (!service.isStopping) service.warn(kind, error);
       })
       .finally(() => this.jobs.delete(kind));
@@ -192,7 +193,7 @@ class Run {
   }
 
   private async makeBase(): Promise<void> {
-    const { service, baseAdmin, store, source, baseIntervalMs } = this.options;
+    const { service, baseAdmin, store, source, baseIntervalMs, keepMs } = this.options;
     const fromRound = this.writer.next;
     if (this.writer.hasDiverged)
       service.say("The cluster has lost or replaced records. The moments that have them are kept.");
@@ -204,7 +205,9 @@ class Run {
     let pauseMs = Math.min(this.baseRetryMs, baseIntervalMs);
     try {
       this.baseRetryMs = 2 * pauseMs;
-      const { manifest, cut, copiedBytes } = await createBackup(baseAdmin, store, { source, isBase: true, onProgress });
+      const options = { source, isBase: true, keepMs, onProgress };
+      const { manifest, cut, copiedBytes, damaged } = await createBackup(baseAdmin, store, options);
+      if (damaged.length > 0) service.say(repairText(damaged));
       if (lacks(manifest, "unreadable"))
         throw new Failure(`Backup ${manifest.id} cannot be a base, because remote records could not be read.`);
       service.say(`Created backup ${manifest.id} as a new base. Copied ${formatBytes(copiedBytes)} of records.`);

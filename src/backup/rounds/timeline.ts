@@ -1,7 +1,8 @@
 import { objectsOf } from "../../admin/backup/manifest.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { objectName } from "../object-files.ts";
 import { inParallel } from "../parallel.ts";
-import { Damage, manifestName, objectName, type Repository } from "../repository.ts";
+import { Damage, manifestName, type Repository } from "../repository.ts";
 import { lastPresentMoment } from "./presence.ts";
 import {
   CHAINS,

@@ -1,7 +1,8 @@
 import { objectsOf } from "../../admin/backup/manifest.ts";
 import type { Failure } from "../../runtime/failure.ts";
+import { objectName } from "../object-files.ts";
 import { inParallel } from "../parallel.ts";
-import { Damage, manifestName, objectName } from "../repository.ts";
+import { Damage, manifestName } from "../repository.ts";
 import { distinct, NOT_NEEDED } from "./presence.ts";
 import { type Chain, partName, roundName } from "./round.ts";
 import type { RoundStore } from "./round-store.ts";

@@ -5,6 +5,7 @@ import type { Head } from "../rounds/round-store.ts";
 import { Timeline } from "../rounds/timeline.ts";
 import type { Service } from "../service.ts";
 import { stagingOf } from "../staging/staged-node.ts";
+import { PlaceRefuses } from "../store.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
 import { PromotedNodes } from "./promoted-nodes.ts";
 import { type Site, Standby, savedStateOf } from "./standby.ts";
@@ -62,7 +63,8 @@ export async function followBackup(
       else [head, surveyedMs, brokenBase] = [(await Timeline.read(rounds.repository)).head, service.monotonicMs(), 0];
       if (head.damage !== null) service.warn("round", stuckText(standby, head.damage));
     } catch (error) {
-      if (!(error instanceof Failure) || error.exitCode === ExitCode.usage) throw error;
+      if (!(error instanceof Failure) || error.exitCode === ExitCode.usage || error instanceof PlaceRefuses)
+        throw error;
       if (!service.isStopping) service.warn("round", error instanceof Damage ? stuckText(standby, error) : error);
       brokenBase = head.round?.number === standby.reached?.number ? 0 : (head.round?.chain.base ?? 0);
     }

@@ -24,7 +24,7 @@ export interface CreateOptions extends CommonOptions, SourceOptions {
 }
 
 export async function create(directory: string, options: CreateOptions): Promise<void> {
-  const { createBackup } = await import("../../backup/create.ts");
+  const { createBackup, repairText } = await import("../../backup/create.ts");
   const store = await openStore(directory);
   const onProgress = progress("Copied");
   const { manifest, copiedBytes, removals } = await withAdmin(options, async (admin) => {
@@ -36,6 +36,7 @@ export async function create(directory: string, options: CreateOptions): Promise
         ? await reportBackup(admin, { location: store.location, takenAt, isFirst: id === 1 })
         : null;
     if (warning !== null) note(warning);
+    if (created.damaged.length > 0) note(repairText(created.damaged));
     return created;
   });
   const removed = removals.flatMap(({ backups }) => backups);
