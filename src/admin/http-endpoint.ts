@@ -26,7 +26,8 @@ export function withLogin<A extends Address>(
   if (token !== undefined) return { ...address, tls, authorization: async () => `Bearer ${token}` };
   if (!runtime?.hasCredentials) return address;
   const { currentToken } = runtime;
-  const password = userInfo === undefined ? undefined : async () => basicAuthorization(userInfo);
+  const password =
+    userInfo === undefined ? undefined : async () => basicAuthorization(runtime.httpLogin?.userInfo ?? userInfo);
   return {
     ...address,
     tls: tls ?? (isLoopback(address.host) ? undefined : (httpsTrust?.() ?? {})),

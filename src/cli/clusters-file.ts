@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { parseBootstrapServers } from "../admin/client/addresses.ts";
-import { ClientProperties, readPropertiesText } from "../admin/client/client-file.ts";
+import { ClientProperties, isRereadable, readPropertiesText } from "../admin/client/client-file.ts";
 import { parseProperties } from "../core/config/properties.ts";
 import { findSimilarName } from "../core/config/similar-name.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
@@ -54,6 +54,8 @@ export function readClusters(path: string, kind = "clusters file"): ClusterEntry
     byName.set(name, properties);
     properties.add(setting, property);
   }
+  for (const [name, properties] of isRereadable(path) ? byName : [])
+    properties.reread = () => readClusters(path, kind).find((each) => each.name === name)?.properties;
   return [...byName.values()].map(parseCluster);
 }
 

@@ -10,6 +10,7 @@ import { belongTo, onlyCluster, ownsAddresses, type Selection, select, sharesBro
 import type { ClusterChoice } from "./options.ts";
 import { note } from "./output/output.ts";
 import { throttleReporter } from "./output/throttle-notes.ts";
+import { exitRefused } from "./refused-login.ts";
 
 /**
  * The selected cluster's bootstrap servers, and a client runtime with credentials if its brokers
@@ -69,9 +70,9 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   let runtime: ClientRuntime | undefined;
   if (given !== undefined || ownFile !== undefined) {
     const { runtimeFromFile, runtimeFromProperties } = await import("../admin/client/client-security.ts");
-    runtime = given && runtimes.getOrInsertComputed(given, runtimeFromProperties);
+    runtime = given && runtimes.getOrInsertComputed(given, () => runtimeFromProperties(given, exitRefused));
     if (ownFile !== undefined && file === undefined && !given?.has("security.protocol"))
-      runtime = { ...runtimeFromFile(ownFile), timeouts: runtime?.timeouts };
+      runtime = { ...runtimeFromFile(ownFile, exitRefused), timeouts: runtime?.timeouts };
   }
   await announceCluster(choice.run, selection);
   return { bootstrapServers, runtime, known, selection };

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { decodeProperties } from "../../core/config/file-text.ts";
 import { type Property, parseProperties } from "../../core/config/properties.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
@@ -22,6 +22,8 @@ export class ClientProperties extends Map<string, string> {
   /** Name of the cluster, if the file has several. */
   cluster = "";
   readonly lines = new Map<string, number>();
+  /** Reads the properties again; undefined if that is impossible. Throws a usage `Failure`. */
+  reread: () => ClientProperties | undefined = () => undefined;
 
   /** Adds a line of a file. Like Kafka's clients and kcat, ignores the spaces around a value. */
   add(name: string, { value, rawValue = value, line }: Property): void {
@@ -80,5 +82,12 @@ export function parseClientProperties(text: string, source: string): ClientPrope
 
 /** Reads a client's file in Java's or librdkafka's form. Throws a usage `Failure` if it cannot be read. */
 export function readClientProperties(path: string): ClientProperties {
-  return parseClientProperties(readPropertiesText("client properties file", path), path);
+  const properties = parseClientProperties(readPropertiesText("client properties file", path), path);
+  if (isRereadable(path)) properties.reread = () => readClientProperties(path);
+  return properties;
+}
+
+/** Returns whether a file that has been read is a regular one. A pipe can be read only once. */
+export function isRereadable(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }

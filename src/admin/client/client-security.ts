@@ -28,6 +28,7 @@ import { type ClientProperties, invalidSetting, readClientProperties } from "./c
 import { httpsTrustStore, inJavaForm } from "./client-properties.ts";
 import type { ClientRuntime, ClientTimeouts, PersonalLogin } from "./client-runtime.ts";
 import { NotAcceptedFailure } from "./connection-advice.ts";
+import { withRenewedLogin } from "./renewed-login.ts";
 import { THIS_PROCESS } from "./this-process.ts";
 import { MAX_TIMER_MS } from "./throttle.ts";
 
@@ -43,17 +44,23 @@ class ClientValues extends PropertyValues implements NamedValues {
 }
 
 /**
- * Returns a client runtime that uses the security settings in a Kafka client properties file.
- * Throws a usage `Failure` that names the file and the invalid setting.
+ * Returns a client runtime that uses the security settings in a Kafka client properties file, as
+ * `withRenewedLogin` describes. Throws a usage `Failure` that names the file and the invalid setting.
  */
-export function runtimeFromFile(path: string): ClientRuntime {
-  return runtimeFromProperties(readClientProperties(path));
+export function runtimeFromFile(path: string, onRefused?: (failure: Failure) => void): ClientRuntime {
+  return runtimeFromProperties(readClientProperties(path), onRefused);
 }
 
 /** Like `runtimeFromFile`, for the properties that a user has written. */
-export function runtimeFromProperties(properties: ClientProperties): ClientRuntime {
-  properties.checkSecurity();
-  return securedRuntime(properties, properties.locate());
+export function runtimeFromProperties(
+  properties: ClientProperties,
+  onRefused?: (failure: Failure) => void,
+): ClientRuntime {
+  const build = (current: ClientProperties): ClientRuntime => {
+    current.checkSecurity();
+    return securedRuntime(current, current.locate());
+  };
+  return withRenewedLogin(properties, build, onRefused);
 }
 
 /** Like `runtimeFromFile`, with properties that come from `source`. Logins carry the `clientId`. */

@@ -34,6 +34,11 @@ const MAYBE_SECURED =
 /** Thrown if the login or the TLS handshake failed, so that waiting will not help. */
 export class NotAcceptedFailure extends NoResponseFailure {}
 
+/** Returns whether the error code of a connection means that the login or the TLS handshake failed. */
+export function isRefusal(code: string): boolean {
+  return REMEDIES.some(([pattern]) => pattern.test(code));
+}
+
 /** Returns the error for a cluster in which every connection failed, given the failures and their codes. */
 export function unreachableFailure(reasons: readonly Failure[], codes: readonly string[]): NoResponseFailure {
   const detail = reasons

@@ -31,14 +31,18 @@ export function ownRegistry(
     ({ protocol, hostname }) =>
       protocol === "https:" || (tls === undefined && isLoopback(hostname.replace(/^\[|]$/g, ""))),
   );
-  const logsIn = userInfo !== undefined && isSafe;
+  // A connection that is kept could lead to a broker that a test has killed or paused since.
+  const headers = { Connection: "close" };
+  if (userInfo !== undefined && isSafe) {
+    const get = (): string => basicAuthorization(runtime?.httpLogin?.userInfo ?? userInfo);
+    Object.defineProperty(headers, "Authorization", { get, enumerable: true });
+  }
   return {
     urls,
     tls: tls ?? (urls.some(({ protocol }) => protocol === "https:") ? httpsTrust?.() : undefined),
     takesClusterLogin: true,
     ...(isSafe && runtime?.currentToken ? { currentToken: runtime.currentToken } : {}),
-    // A connection that is kept could lead to a broker that a test has killed or paused since.
-    headers: { Connection: "close", ...(logsIn ? { Authorization: basicAuthorization(userInfo) } : {}) },
+    headers,
     readTimeoutMs: READ_TIMEOUT_MS,
   };
 }

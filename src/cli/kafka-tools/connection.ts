@@ -7,6 +7,7 @@ import { pause } from "../../admin/readiness.ts";
 import { NoResponseFailure } from "../../runtime/failure.ts";
 import { note } from "../output/output.ts";
 import { throttleReporter } from "../output/throttle-notes.ts";
+import { exitRefused } from "../refused-login.ts";
 import { chosenAccess } from "../which-cluster.ts";
 import type { Arguments } from "./arguments.ts";
 import { clientProperties, type Properties } from "./properties.ts";
@@ -54,7 +55,7 @@ export function plainAddresses(servers: string): string {
 }
 
 export async function runtimeFor(bootstrapServer: string, client: Properties): Promise<ClientRuntime> {
-  const own = runtimeFromProperties(client);
+  const own = runtimeFromProperties(client, exitRefused);
   const local = client.has("security.protocol") ? undefined : (await chosenAccess({ bootstrapServer })).runtime;
   return {
     ...(local ?? own),

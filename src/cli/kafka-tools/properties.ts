@@ -54,6 +54,7 @@ export function clientProperties(
     properties.set(name, value);
     properties.lines.delete(name);
   }
+  properties.reread = () => given.reread() && clientProperties(file, assignments, supported, unsupported);
   return properties;
 }
 
