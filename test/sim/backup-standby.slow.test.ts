@@ -11,6 +11,7 @@ import { publish, StagedNode } from "../../src/backup/staging/staged-node.ts";
 import { followBackup } from "../../src/backup/standby/follow.ts";
 import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/promote.ts";
 import { lastReportOf, Standby, savedStateOf } from "../../src/backup/standby/standby.ts";
+import { parseScramArguments } from "../../src/runtime/process/scram-arguments.ts";
 import { sample } from "../support/variants.ts";
 import { COMPACTED, RoundsScene } from "./backup-rounds-scene.ts";
 import { Crash, StandbyMachine } from "./standby-machine.ts";
@@ -193,6 +194,22 @@ test("an incomplete or unreadable moment is not promoted unasked, and leaves the
   rounds.store.objects.set(roundName(2), seal({ ...damaged, clusterId: "other", pieces: [] }));
   await assert.rejects(promote(rounds, machine, { allowIncomplete: true }), /0002 is from another backup/);
   assert.equal((await promote(rounds, machine, { at: takenAt })).round, 1);
+});
+
+test("a moment without its users is promoted only with new ones or --allow-incomplete, like a restore", async () => {
+  const users = parseScramArguments(["SCRAM-SHA-512=[name=admin,password=new]"]);
+  for (const accepted of [{ users }, { allowIncomplete: true }]) {
+    const rounds = await RoundsScene.start();
+    await rounds.base();
+    const machine = await newMachine(rounds);
+    await followUpTo(machine, 1);
+    const take = rounds.source.take.bind(rounds.source);
+    rounds.source.take = async (...options) => ({ ...(await take(...options)), lacksUsers: true });
+    await rounds.round(true);
+    await assert.rejects(promote(rounds, machine), { message: /lacks the SCRAM users/, advice: /--allow-incomplete/ });
+    assert.equal((await rounds.timeline()).head.mark, null);
+    assert.equal((await promote(rounds, machine, accepted)).round, 2);
+  }
 });
 
 test("follow stops at a missing round and says so, and the next base bridges it", async () => {

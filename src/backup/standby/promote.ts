@@ -150,6 +150,11 @@ async function chooseMoment(
   }
   if (round.flaw !== null && options.allowIncomplete !== true)
     throw incompleteMoment(timeline, round.takenAt, round.flaw);
+  if (round.lacksUsers && options.allowIncomplete !== true && (options.users ?? []).length === 0)
+    throw new Failure(
+      `The moment ${momentText(round.takenAt)} lacks the SCRAM users, so none of them could log in.`,
+      "Give all nodes the same --add-scram for an administrator, or add --allow-incomplete.",
+    );
   return round;
 }
 
