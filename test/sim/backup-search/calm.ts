@@ -1,8 +1,8 @@
 // What must happen once all faults have healed.
-import { hasRecordValue, judgeErasure } from "./claims.ts";
+import { hasRecordValue, judgeErasure, judgeHealing } from "./claims.ts";
 import type { Size } from "./clients.ts";
 import { readLog } from "./contents.ts";
-import type { Sites } from "./sites.ts";
+import type { Destination, Sites } from "./sites.ts";
 import type { LogId } from "./told.ts";
 import { enforce, type Program, Violation } from "./world.ts";
 
@@ -20,15 +20,31 @@ export async function requireRecovery({ world, destinations }: Sites, operator: 
   }
 }
 
+/** Requires that no flipped bit spoils the moments of a new base. These backups are so small that each reads all back. */
+export async function requireHealing(sites: Sites, operator: Program): Promise<void> {
+  for (const destination of sites.destinations.filter(({ place }) => place.flipped.size > 0)) {
+    const { place, writer, inspector } = destination;
+    for (const each of [writer, sites.rival]) each.kill();
+    sites.baseIntervalMs = BASE_INTERVAL_MS;
+    writer.start();
+    await newBases(destination, operator);
+    const isRestored = (await inspector.restore({}, true)) !== null;
+    enforce(`restore ${place.name}`, judgeHealing(isRestored ? null : inspector.lastRefusal));
+  }
+}
+
+/** Waits for two bases, of which the first may have begun earlier. */
+async function newBases({ place, inspector }: Destination, operator: Program): Promise<void> {
+  const count = inspector.bases.size + 2;
+  if (!(await operator.waitFor(() => inspector.bases.size >= count, RECOVERY_MS)))
+    throw new Violation(`${place.name} gets no new bases, although nothing is broken.`);
+}
+
 /** Requires that what compaction has erased is in no later base, and in no object once the earlier ones have expired. */
 export async function requireErasure(sites: Sites, operator: Program): Promise<void> {
   const { world, plan } = sites;
   const [{ place, writer, inspector }] = sites.destinations;
-  const awaitBases = async (): Promise<void> => {
-    const count = inspector.bases.size + 2;
-    if (!(await operator.waitFor(() => inspector.bases.size >= count, RECOVERY_MS)))
-      throw new Violation(`${place.name} gets no new bases, although nothing is broken.`);
-  };
+  const awaitBases = (): Promise<void> => newBases(sites.destinations[0], operator);
   for (const each of sites.writers) each.kill();
   sites.baseIntervalMs = BASE_INTERVAL_MS;
   writer.start();

@@ -60,6 +60,11 @@ export function judgeRefusal(message: string, lost: ReadonlySet<string>): string
   return [...lost].some((name) => message.includes(name)) ? null : `it fails without naming a lost object: ${message}`;
 }
 
+/** Judges the newest moment once new bases have followed the last flipped bit. `refusal` is null if it was restored. */
+export function judgeHealing(refusal: string | null): string | null {
+  return refusal === null ? null : `new bases have inherited damage: ${refusal}`;
+}
+
 /** Judges the age that a broker reports. `goodMs` has the true time of each place's newest moment that could be restored. */
 export function judgeAge(ageMs: number | null, nowMs: number, goodMs: ReadonlyMap<string, number>): string | null {
   for (const [place, ms] of goodMs) {

@@ -32,6 +32,10 @@ export class Inspector {
   readonly place: Place;
   /** The latest true time of a complete moment that could be restored when it was announced. */
   goodMs = 0;
+  /** The same, but also of a moment that only a flipped bit has spoilt. A writer finds that only with a new base. */
+  seeminglyGoodMs = 0;
+  /** The message of the last restore that has failed. */
+  lastRefusal = "";
   /** The bases of the announced moments, oldest first. */
   readonly bases = new Set<number>();
   /** The bases that the operator has removed. */
@@ -74,7 +78,10 @@ export class Inspector {
     if (flaw === null)
       this.announced.push({ round, takenAt, base, window, origin: this.place.origins.get(roundName(round)) });
     const restored = await this.restore({ at: takenAt, allowIncomplete: flaw !== null }, true);
-    if (flaw === null && restored !== null) this.goodMs = Math.max(this.goodMs, window.toMs);
+    if (flaw !== null) return;
+    if (restored !== null) this.goodMs = Math.max(this.goodMs, window.toMs);
+    if (restored !== null || judgeRefusal(this.lastRefusal, this.place.flipped) === null)
+      this.seeminglyGoodMs = Math.max(this.seeminglyGoodMs, window.toMs);
   }
 
   /** Restores the newest moment, both ends of each listed period, and times in between. */
@@ -110,6 +117,7 @@ export class Inspector {
     this.restores++;
     const result = await orFailure(read());
     if (!(result instanceof Failure)) return result;
+    this.lastRefusal = result.message;
     if (mustExist) this.requireName(subject, result);
     return null;
   }

@@ -18,6 +18,8 @@ export class Place {
   readonly origins = new Map<string, Origin>();
   /** The objects that a fault has ever removed or replaced. */
   readonly lost = new Set<string>();
+  /** The objects in which a fault has flipped a bit. They count as `lost` too. */
+  readonly flipped = new Set<string>();
   hasConditionalWrites = true;
   /** Time after which the lease of a killed writer ends, in ms. */
   leaseMs = LEASE_MS;
@@ -41,6 +43,13 @@ export class Place {
   lose(name: string): void {
     this.contents.objects.delete(name);
     this.lost.add(name);
+  }
+
+  flip(name: string, bit: number): void {
+    const bytes = this.contents.objects.get(name) as Uint8Array;
+    this.contents.objects.set(name, bytes.with(bit >> 3, bytes[bit >> 3] ^ (1 << (bit & 7))));
+    this.lost.add(name);
+    this.flipped.add(name);
   }
 
   heal(): void {

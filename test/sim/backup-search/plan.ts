@@ -19,6 +19,8 @@ export interface Plan {
   readonly endsCalmly: boolean;
   /** The error of every wrong clock, in ms. By default, each has a random one. */
   readonly clockErrorMs?: number;
+  /** The folder in all of whose objects each fault flips a bit. By default, most faults hit one object of any kind. */
+  readonly flippedFolder?: string;
 }
 
 export function drawPlan(random: SeededRandom): Plan {

@@ -6,6 +6,7 @@ import { GroupReader } from "../../../src/admin/backup/kafka-groups.ts";
 import { KafkaSource } from "../../../src/admin/backup/kafka-source.ts";
 import { LogCopy } from "../../../src/admin/backup/log-copy.ts";
 import { NewCluster } from "../../../src/backup/new-cluster.ts";
+import { ObjectFiles } from "../../../src/backup/object-files.ts";
 import { RepositoryWriter } from "../../../src/backup/repository-writer.ts";
 import { Room } from "../../../src/backup/room.ts";
 import { LogTail } from "../../../src/backup/rounds/log-tail.ts";
@@ -65,6 +66,12 @@ export const PLANTED: readonly PlantedFault[] = [
     focus: { ...SMALL, hasLargeValues: true, endsCalmly: true, kinds: ["stopWriter"] },
     found: /had erased|has the erased value/,
     plant: () => returning(LogCopy, "isCompactedDifferently", false),
+  },
+  {
+    what: "a new base inherits a damaged object",
+    focus: { ...SMALL, flippedFolder: "objects", endsCalmly: true, kinds: ["flipBit", "stopWriter"] },
+    found: /have inherited damage/,
+    plant: () => returning(ObjectFiles, "isIntact", Promise.resolve(true)),
   },
   {
     what: "one place hides the age of another",

@@ -1,7 +1,7 @@
 import crypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import { SeededRandom } from "../../../src/core/base/random.ts";
-import { requireErasure, requireRecovery } from "./calm.ts";
+import { requireErasure, requireHealing, requireRecovery } from "./calm.ts";
 import { Failover } from "./failover.ts";
 import { type NewCluster, readNewCluster, restoreNodes } from "./new-cluster.ts";
 import { drawPlan, type Plan } from "./plan.ts";
@@ -79,6 +79,7 @@ async function operate(
     world.tell("All faults heal, and the clients rest.");
     steps.heal();
     sites.applications.isResting = true;
+    await requireHealing(sites, operator);
     await requireRecovery(sites, operator);
     await sites.checkAge(operator);
     if (random.chance(0.5)) await requireErasure(sites, operator);

@@ -135,7 +135,7 @@ export class Sites {
     await this.command(operator, async ({ admin }) => {
       const askedMs = this.world.trueMs;
       const { backupAgeMs, ackAfter } = summarizeDisks(await fetchHealth(admin, this.world.cluster.running(), []));
-      const goodMs = new Map(this.destinations.map(({ place, inspector }) => [place.name, inspector.goodMs]));
+      const goodMs = new Map(this.destinations.map(({ place, inspector }) => [place.name, inspector.seeminglyGoodMs]));
       if (ackAfter !== null) enforce("The backup's age", judgeAge(backupAgeMs, askedMs, goodMs));
     });
   }

@@ -2,7 +2,7 @@
 import { deleteTopicAndWait } from "../../../src/admin/topics/topics.ts";
 import { Repository } from "../../../src/backup/repository.ts";
 import { removeBackup } from "../../../src/backup/repository-writer.ts";
-import { PlaceFull, STAMP } from "../../../src/backup/store.ts";
+import { OBJECTS, PlaceFull, STAMP } from "../../../src/backup/store.ts";
 import type { SeededRandom } from "../../../src/core/base/random.ts";
 import { adoptCopy } from "../../../src/core/storage/directories/previous-run.ts";
 import { Failure } from "../../../src/runtime/failure.ts";
@@ -22,6 +22,7 @@ const KINDS = [
   "killBroker",
   "addBroker",
   "loseObjects",
+  "flipBit",
   "slowDown",
   "failRequests",
   "fillPlace",
@@ -158,6 +159,24 @@ export class Steps {
     const lost = isWholeFolder ? names : random.shuffle(names.slice(-random.pick([1, 4, 100]))).slice(0, 1);
     for (const name of lost) place.lose(name);
     this.sites.world.tell(`${place.name} loses ${isWholeFolder ? `all in ${prefix}` : (lost[0] ?? "nothing")}.`);
+  }
+
+  /** Draws the kind of object first, so that the few small ones are hit as often as the records. */
+  flipBit(): void {
+    const { world, plan } = this.sites;
+    const { random } = world;
+    const { place } = this.anyDestination();
+    // The stamp has no checksum.
+    const objects = [...place.contents.objects].filter(([name, { length }]) => length > 0 && name !== STAMP);
+    const kinds = Map.groupBy(objects, ([name]) => name.split("/")[0]);
+    if (kinds.size === 0) return;
+    const folder = plan.flippedFolder ?? (random.chance(0.2) ? OBJECTS : null);
+    const hit =
+      folder === null
+        ? [random.pick(random.pick([...kinds.values()]).slice(-random.pick([1, 4, 100])))]
+        : (kinds.get(folder) ?? []);
+    for (const [name, { length }] of hit) place.flip(name, random.below(8 * length));
+    world.tell(`A bit flips in ${folder === null ? hit[0][0] : `each of ${folder}/`} in ${place.name}.`);
   }
 
   slowDown(): void {
