@@ -343,6 +343,18 @@ test("Brokers: a broker's config can be changed and reset on a phone", async () 
   await page.getByText("this broker (dynamic)").waitFor({ state: "detached" });
 });
 
+test("Brokers: a value that was typed for one broker does not follow to another", async () => {
+  const page = await stage.visit("brokers?broker=2&q=log.retention.ms");
+  const changeOf = (broker: number) =>
+    page.getByLabel(`Configs of broker ${broker}`).getByRole("button", { name: "Change log.retention.ms" });
+  await changeOf(2).waitFor();
+  await page.evaluate("history.pushState(null, '', '/brokers?broker=1&q=log.retention.ms')");
+  await changeOf(1).click();
+  await page.goBack();
+  await page.getByLabel("Configs of broker 2").waitFor();
+  await expect(page.getByLabel("New value for log.retention.ms")).toHaveCount(0);
+});
+
 test("Brokers: a config change event omits the value, which may be a password", async () => {
   const key = "listener.name.other.ssl.key.password";
   const response = await fetch(`${stage.server.url}api/brokers/1/config`, {

@@ -67,6 +67,8 @@ const FILTERED = [
   "groups",
   "group-lags",
   "cluster-lag",
+  "resets",
+  "groups/:group/undo-reset",
   "transactions",
   "undo",
   "undo/restore",
@@ -210,6 +212,19 @@ test("events and history have only what the person may describe", async (context
   }
   assert.match(own, /^(?!.*secret).*"group":"orders"/s);
   assert.match(await text(ann, "/api/groups/orders"), /^(?!.*secret).*joins/);
+});
+
+test("a repeated change gets its first response, but only in the session that made it", async (context) => {
+  const { url, text } = await openConsole(context);
+  const [admin, eve] = [await signIn(url, "admin"), await signIn(url, "eve")];
+  const send = (person: Headers, attempt: string): Promise<string> =>
+    text({ ...person, "Holdfast-Attempt": attempt }, "/api/messages/send", { topic: "vault", value: "tea" });
+  const first = await send(admin, "one;0");
+  assert.match(first, /"offset":\d/);
+  assert.equal(await send(admin, "one;100"), first);
+  assert.match(await send(eve, "one;0"), /_AUTHORIZATION_FAILED/);
+  assert.equal(JSON.parse(await send(admin, "two;0")).offset, JSON.parse(first).offset + 1);
+  assert.match(await send(admin, "three"), /Holdfast-Attempt must be ID;AGE_MS/);
 });
 
 test("polling repeats no denied request, and a new right applies when the page is loaded", async (context) => {

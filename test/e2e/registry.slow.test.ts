@@ -47,6 +47,10 @@ test("up serves the registry on the brokers' HTTP ports, and its console uses it
 test("produce --schema encodes JSON, and consume shows it again", async () => {
   const avsc = await file("order.avsc", Buffer.from(`\ufeff${ORDER_SCHEMA}\r\n`, "utf16le"));
   assert.equal(await cli.out("schema", "register", "orders-value", avsc), "Registered schema 1 in orders-value.\n");
+  assert.equal(
+    await cli.out("schema", "register", "orders-value", avsc),
+    "Schema 1 is already version 1 of orders-value.\n",
+  );
   const produced = await cli.run(
     ["produce", "orders", "--schema", "orders-value"],
     '{"id":1}\n{"id":2}\n{"id":true}\n',

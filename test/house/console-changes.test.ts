@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { withControls } from "../../src/console/dead-letter-controls.ts";
 import { codeOnly, filesBelow, read } from "./source.ts";
 
 const WEB = "src/console/web";
@@ -24,4 +25,13 @@ test("the console's pages change things only through useChange", () => {
       `${pattern} is used by ${found.join(", ")}`,
     );
   }
+});
+
+test("the console has its own words for every option that the advice about dead letters names", () => {
+  const lines = filesBelow("src/admin/dead-letters", /(?<!\.test)\.ts$/).flatMap((path) => read(path).split("\n"));
+  const advice = lines.filter((line) => /--[a-z]/.test(line));
+  assert.ok(advice.length > 10);
+  // An option in backticks is meant for the command line.
+  const left = advice.filter((line) => /--[a-z]/.test(withControls(line.replaceAll("`", "")).replace(/`.*?`/g, "")));
+  assert.deepEqual(left, []);
 });

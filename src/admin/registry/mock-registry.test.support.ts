@@ -52,6 +52,7 @@ export class MockRegistry {
     const [subject, list, version] = rest;
     if (subject === undefined)
       return ok([...new Set(this.stored.flatMap((each) => (each.isDeleted ? [] : [each.subject])))]);
+    if (method === "POST" && list === undefined) return this.lookUp(subject, JSON.parse(body), query);
     if (method !== "GET" && this.isReadOnly) return error(42205, `Subject ${subject} is in read-only mode`);
     if (method === "POST") return this.register(subject, JSON.parse(body));
     const all = this.versionsOf(subject, method === "DELETE" || query.includes("deleted=true"));
@@ -64,6 +65,11 @@ export class MockRegistry {
 
   private versionsOf(subject: string, withDeleted = false): Version[] {
     return this.stored.filter((each) => each.subject === subject && (withDeleted || !each.isDeleted));
+  }
+
+  private lookUp(subject: string, { schema }: Posted, query: string): Reply {
+    const found = this.versionsOf(subject, query.includes("deleted=true")).find((each) => each.schema === schema);
+    return found === undefined ? error(40403, "Schema not found") : ok(found);
   }
 
   private check(subject: string, version: string | undefined, posted: Posted): Reply {

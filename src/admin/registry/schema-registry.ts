@@ -35,6 +35,13 @@ const MAX_CONCURRENT = 8;
 /** Maximum number of schemas kept in memory. Schemas are evicted in the order they were loaded. */
 const MAX_KNOWN = 2_000;
 
+export interface Registration {
+  readonly id: number;
+  /** The version that already had the schema, so that nothing has changed; null if the schema is a new version. */
+  readonly knownVersion: number | null;
+  readonly warnings: string[];
+}
+
 /** A decoded key or value, or the reason why it could not be decoded. */
 export interface Decoded {
   /** Id or GUID of the schema; null if the data contains no valid reference. */
@@ -208,10 +215,16 @@ export class SchemaRegistry {
   }
 
   /** Like `Subjects.register`, but also rejects a change of meaning that another registry would accept. */
-  async register(subject: string, schema: NewSchema): Promise<{ id: number; warnings: string[] }> {
+  async register(subject: string, schema: NewSchema): Promise<Registration> {
     const { objections, warnings } = await this.review(subject, schema);
     if (objections.length > 0) throw new Failure(`The schema is not compatible with ${subject}.`, objections.join(" "));
-    return { id: await this.subjects.register(subject, schema), warnings };
+    const knownVersion = await this.knownVersion(subject, schema);
+    return { id: await this.subjects.register(subject, schema), knownVersion, warnings };
+  }
+
+  /** Returns the version that already has this schema; null if there is none, or the subject cannot be read. */
+  knownVersion(subject: string, schema: NewSchema): Promise<number | null> {
+    return nullIfFailed(this.subjects.versionOf(subject, schema));
   }
 
   /** Returns the changes of meaning that the subject's level forbids, and the risks that it allows. */
@@ -243,14 +256,8 @@ export class SchemaRegistry {
 
   /** Returns the latest schema of a subject; null if there is none, or it cannot be read. */
   async readableLatest(subject: string): Promise<SchemaText | null> {
-    try {
-      const { schemaType = "AVRO", schema, references = [] } = await this.subjects.fetchVersion(subject, "latest");
-      return { type: schemaType, schema, references };
-    } catch (error) {
-      // The subject may be new, and any other failure is reported when the schema is registered or checked.
-      if (!(error instanceof Failure)) throw error;
-      return null;
-    }
+    const latest = await nullIfFailed(this.subjects.fetchVersion(subject, "latest"));
+    return latest && { type: latest.schemaType ?? "AVRO", schema: latest.schema, references: latest.references ?? [] };
   }
 
   private async loadEntry(key: SchemaKey): Promise<CacheEntry> {
@@ -471,4 +478,14 @@ async function loadCodec(type: string, text: string, references: readonly Refere
 
 function asEncodingError(error: unknown): unknown {
   return error instanceof DecodingError ? new EncodingError(error.message) : error;
+}
+
+/** The subject may be new, and any other failure is reported when the schema is registered or checked. */
+async function nullIfFailed<T>(lookup: Promise<T>): Promise<T | null> {
+  try {
+    return await lookup;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return null;
+  }
 }

@@ -145,9 +145,14 @@ export class Subjects {
 
   /** Returns whether one of the subject's versions has this schema, even a deleted one. */
   async hasHad(subject: string, schema: NewSchema): Promise<boolean> {
-    const path = `/subjects/${subjectSegment(subject)}?deleted=true`;
-    const lookup = this.http.request(`subject ${subject}`, path, "POST", requestBody(schema));
-    return (await this.nullIfUnknown(lookup)) !== null;
+    return (await this.versionOf(subject, schema, true)) !== null;
+  }
+
+  /** Returns the version of the subject that has this schema; null if there is none. */
+  async versionOf(subject: string, schema: NewSchema, includesDeleted = false): Promise<number | null> {
+    const path = `/subjects/${subjectSegment(subject)}${includesDeleted ? "?deleted=true" : ""}`;
+    const lookup = this.http.request<StoredVersion>(`subject ${subject}`, path, "POST", requestBody(schema));
+    return (await this.nullIfUnknown(lookup))?.version ?? null;
   }
 
   async hasVersions(subject: string): Promise<boolean> {

@@ -88,9 +88,13 @@ async function get(choice: string, options: Options): Promise<void> {
 
 async function register(subject: string, file: string, options: FileOptions): Promise<void> {
   const schema = await readSchema(file, options);
-  const { id, warnings } = await (await registryOf(options)).register(subject, schema);
-  if (options.json) return printJson({ subject, id, warnings });
-  print(`Registered schema ${id} in ${subject}.`);
+  const { id, knownVersion, warnings } = await (await registryOf(options)).register(subject, schema);
+  if (options.json) return printJson({ subject, id, knownVersion, warnings });
+  print(
+    knownVersion === null
+      ? `Registered schema ${id} in ${subject}.`
+      : `Schema ${id} is already version ${knownVersion} of ${subject}.`,
+  );
   for (const warning of warnings) note(`Warning: ${warning}`);
 }
 

@@ -16,8 +16,9 @@ import { fetchNextUnread } from "../../admin/groups/next-unread.ts";
 import { partitionLag } from "../../admin/groups/partition-lag.ts";
 import { exportOffsets, planImport } from "../../admin/groups/saved-offsets.ts";
 import { missingTopics } from "../../admin/lookups.ts";
-import type { PartitionReading } from "../../admin/reports.ts";
 import { groupPartitionsByTopic, nameOf } from "../../core/base/topic-partition.ts";
+import { Failure } from "../../runtime/failure.ts";
+import type { OffsetMove, ResetPlan } from "../reset-shapes.ts";
 import type { Reading } from "../shapes.ts";
 import { liveFirst } from "../sort.ts";
 import { FieldFailure } from "./routes/request-fields.ts";
@@ -136,22 +137,20 @@ export interface Reset {
   readonly dryRun: boolean;
   /** The only topic or partition to reset. If omitted, all partitions with a committed offset are reset. */
   readonly only?: Scope;
-}
-
-export interface ResetPlan {
-  readonly plan: readonly (Omit<PartitionReading, "owners" | "next"> & {
-    readonly target: number;
-    readonly isNew?: true;
-  })[];
-  readonly done: boolean;
-  /** Warnings about saved offsets that are outside their logs. */
-  readonly notes?: readonly string[];
+  /** The committed offsets that the dry run showed, in its order. The reset fails if they have changed. */
+  readonly previewed?: readonly unknown[];
 }
 
 /** Validates a page's request to reset offsets. Throws a `Failure` that names the invalid field. */
-export function parseReset(body: { to?: unknown; value?: unknown; dryRun?: unknown; only?: unknown }): Reset {
-  const { only } = body;
-  return { ...parseResetTarget(body), ...(only === undefined || only === null ? {} : { only: parseScope(only) }) };
+export function parseReset(body: Partial<Record<keyof Reset, unknown>>): Reset {
+  const { only, previewed } = body;
+  if (previewed !== undefined && !Array.isArray(previewed))
+    throw new FieldFailure("previewed", `previewed must be a list of offsets, not ${JSON.stringify(previewed)}.`);
+  return {
+    ...parseResetTarget(body),
+    ...(only === undefined || only === null ? {} : { only: parseScope(only) }),
+    ...(previewed && { previewed }),
+  };
 }
 
 function parseScope(only: unknown): Scope {
@@ -197,7 +196,15 @@ export function describeReset(group: string, { plan }: ResetPlan): string {
  */
 export async function resetGroup(admin: Admin, group: string, reset: Reset): Promise<ResetPlan> {
   const { resets: moves, ...warnings } = await planMoves(admin, group, reset);
-  const plan = moves.map(({ topic, partition, before, after: target, start, end }) => {
+  const plan = toOffsetMoves(moves);
+  if (reset.previewed !== undefined && reset.previewed.join() !== plan.map(({ committed }) => committed).join())
+    throw new Failure(`The offsets of group ${group} have changed since the dry run.`, "Repeat the dry run.");
+  if (!reset.dryRun && moves.length > 0) await commitOffsets(admin, group, moves);
+  return { plan, done: !reset.dryRun, ...warnings };
+}
+
+export function toOffsetMoves(moves: readonly Move[]): OffsetMove[] {
+  return moves.map(({ topic, partition, before, after: target, start, end }) => {
     const at = before ?? start;
     return {
       topic,
@@ -210,8 +217,6 @@ export async function resetGroup(admin: Admin, group: string, reset: Reset): Pro
       ...(before === null && { isNew: true as const }),
     };
   });
-  if (!reset.dryRun && moves.length > 0) await commitOffsets(admin, group, moves);
-  return { plan, done: !reset.dryRun, ...warnings };
 }
 
 async function planMoves(

@@ -5,6 +5,7 @@ import {
   lazyRouteComponent,
   type RouterHistory,
   RouterProvider,
+  stringifySearchWith,
   useSearch,
 } from "@tanstack/react-router";
 import { type ComponentType, lazy, type ReactNode, Suspense, useState } from "react";
@@ -121,8 +122,12 @@ const routes = root.addChildren([
     component: NotFound,
   }),
 ]);
+
+// By default, the router reads values as JSON, which turns the topic 2024.10 into the number 2024.1.
+const parseSearch = (query: string): Record<string, string> => Object.fromEntries(new URLSearchParams(query));
+const stringifySearch = stringifySearchWith(String);
 const routerOn = (history: RouterHistory, basepath: string) =>
-  createRouter({ routeTree: routes, defaultPreload: "intent", history, basepath });
+  createRouter({ routeTree: routes, defaultPreload: "intent", history, basepath, parseSearch, stringifySearch });
 
 declare module "@tanstack/react-router" {
   interface Register {

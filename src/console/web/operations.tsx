@@ -8,6 +8,7 @@ import { useIncidents } from "./incidents/incidents";
 import { ApiError, isDenial } from "./ui/api";
 import { backend } from "./ui/backend";
 import { CHOSEN_CLUSTER, openCluster } from "./ui/chosen-cluster";
+import { LateFailure } from "./ui/late-failure";
 import { QueryClientContext } from "./ui/query-client";
 import { useSearchKey } from "./ui/search-key";
 import { useStatus } from "./ui/status";
@@ -137,6 +138,7 @@ export const Footer = withQueryClient(() => {
   const status = useStatus(3000);
   return (
     <footer className="foot">
+      <LateFailure />
       <span>Holdfast implements Apache Kafka's protocol; it is not endorsed by the Apache Software Foundation.</span>
       {backend.isInPage ? null : (
         <span>

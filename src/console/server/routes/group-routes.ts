@@ -8,11 +8,13 @@ import { exportOffsets } from "../../../admin/groups/saved-offsets.ts";
 import { ShareDeliveries } from "../../../admin/groups/share-deliveries.ts";
 import { Failure } from "../../../runtime/failure.ts";
 import { MAX_GROUPS_PER_ROUND } from "../../lag-rounds.ts";
+import type { UndoOfReset } from "../../reset-shapes.ts";
 import { dropOldest } from "../feed/committed-changes.ts";
 import { GroupRebalances } from "../group-rebalances.ts";
 import { GroupStandings } from "../group-standings.ts";
 import { describeGroup, describeReset, listGroups, parseReset, rememberingGroups, resetGroup } from "../groups.ts";
 import type { LastKnown } from "../last-known.ts";
+import { PastResets } from "../past-resets.ts";
 import { audit, type ServedCluster } from "../served-cluster.ts";
 import { FieldFailure, requireTypedName } from "./request-fields.ts";
 import { suggestingNames } from "./unknown-name.ts";
@@ -90,11 +92,21 @@ export function addGroupRoutes(app: Hono, { target, feed, recorder }: ServedClus
   app.get("/api/groups/:group/offsets", async (context) =>
     context.json(await target.ask((admin) => exportOffsets(admin, context.req.param("group")))),
   );
+  const resets = new PastResets();
   app.post("/api/groups/:group/reset", async (context) => {
     const group = context.req.param("group");
     const reset = parseReset(await context.req.json());
     const result = await target.ask((admin) => resetGroup(admin, group, reset));
-    if (!reset.dryRun) audit(feed, describeReset(group, result));
-    return context.json(result);
+    if (reset.dryRun) return context.json(result);
+    audit(feed, describeReset(group, result));
+    return context.json({ ...result, id: resets.add(group, target.runtime.wallMs(), result.plan) });
+  });
+  app.get("/api/resets", (context) => context.json(resets.list));
+  app.post("/api/groups/:group/undo-reset", async (context) => {
+    const group = context.req.param("group");
+    const { id, accept } = await context.req.json<{ id: unknown; accept: unknown }>();
+    const { objections, plan } = await target.ask((admin) => resets.undo(admin, group, id, accept === true));
+    if (objections.length === 0) audit(feed, describeReset(group, { plan, done: true }));
+    return context.json({ objections } satisfies UndoOfReset);
   });
 }

@@ -39,10 +39,12 @@ export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster):
         if (error instanceof UncheckedSchemaFailure) return { isCompatible: true, messages: [] };
         throw error;
       });
-    if (!isCompatible) throw new Failure(`The schema is not compatible with ${name}.`, messages.join(" "));
-    const { id } = await requireRegistry().register(name, schema);
-    audit(feed, `registered schema ${id} for ${name}`);
-    return context.json({ id });
+    // An earlier version need not be compatible with the latest.
+    if (!isCompatible && (await requireRegistry().knownVersion(name, schema)) === null)
+      throw new Failure(`The schema is not compatible with ${name}.`, messages.join(" "));
+    const { id, knownVersion } = await requireRegistry().register(name, schema);
+    if (knownVersion === null) audit(feed, `registered schema ${id} for ${name}`);
+    return context.json({ id, knownVersion });
   });
   app.post(`${path}/compatibility`, async (context) => {
     const name = context.req.param("name");

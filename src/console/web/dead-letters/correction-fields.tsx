@@ -1,9 +1,10 @@
+import { CONTROLS } from "../../dead-letter-controls";
 import type { ResendRequest } from "../../dead-letter-shapes";
 import { isBinary } from "../messages/field-text";
 import { useStatus } from "../ui/status";
 import type { Letter } from "./letter-details";
 
-export type Correction = Pick<ResendRequest, "value" | "subject">;
+export type Correction = Pick<ResendRequest, "value" | "subject" | "raw">;
 
 interface CorrectionFieldsProps {
   readonly letter: Letter;
@@ -20,7 +21,7 @@ export function CorrectionFields({ letter, correction, onChange }: CorrectionFie
         To correct a binary or long value, add <code>--value-file FILE</code> to the command.
       </p>
     );
-  const { value, subject } = correction;
+  const { value, subject, raw } = correction;
   return (
     <>
       <label className="check">
@@ -39,18 +40,28 @@ export function CorrectionFields({ letter, correction, onChange }: CorrectionFie
             rows={4}
             spellCheck={false}
             value={value}
-            onChange={({ target }) => onChange({ subject, value: target.value })}
+            onChange={({ target }) => onChange({ ...correction, value: target.value })}
           />
         </label>
       )}
-      {value === undefined || !hasRegistry ? null : (
+      {value === undefined || !hasRegistry || raw ? null : (
         <label className="field">
-          <span>Subject of the schema</span>
+          <span>{CONTROLS.subject}</span>
           <input
             value={subject ?? ""}
             placeholder="default: as in the record"
             onChange={({ target }) => onChange({ value, subject: target.value || undefined })}
           />
+        </label>
+      )}
+      {value === undefined ? null : (
+        <label className="check">
+          <input
+            type="checkbox"
+            checked={raw === true}
+            onChange={({ target }) => onChange({ value, raw: target.checked || undefined })}
+          />
+          {CONTROLS.raw}, without a schema or checks
         </label>
       )}
     </>

@@ -8,6 +8,7 @@ import {
   placeText,
   STATE_NAMES,
 } from "../../../admin/dead-letters/reports";
+import { CONTROLS, withControls } from "../../dead-letter-controls";
 import type { LetterSelection, ShownLetter } from "../../dead-letter-shapes";
 import { Problems } from "../messages/all-partitions";
 import { previewText } from "../messages/field-text";
@@ -59,8 +60,8 @@ export function DeadLettersTab({ topic, readOnly }: { topic: string; readOnly: b
     <>
       <FilterForm onSubmit={(chosen) => select({ topic, ...chosen })} />
       <ErrorNote error={error} />
-      {data?.ledgerProblem ? <p className="note is-amber">{data.ledgerProblem}</p> : null}
-      <Problems problems={data?.notes ?? []} tone="amber" />
+      {data?.ledgerProblem ? <p className="note is-amber">{withControls(data.ledgerProblem)}</p> : null}
+      <Problems problems={data?.notes.map(withControls) ?? []} tone="amber" />
       {data?.unread ? (
         <p className="note is-amber">
           The counts omit {counted(data.unread, "offset")} of this large topic. <code>holdfast dlq list</code> reads
@@ -154,7 +155,7 @@ function FilterForm({ onSubmit }: { onSubmit(chosen: Omit<LetterSelection, "topi
         />
       </label>
       <label className="field">
-        <span>Own headers</span>
+        <span>{CONTROLS.headers}</span>
         <input
           value={names}
           placeholder="topic=src message=why"

@@ -1,9 +1,16 @@
 import { addReport, emptyReport, type ResendReport } from "../../../admin/dead-letters/reports";
+import { withControls } from "../../dead-letter-controls";
 import type { LetterList, LetterSelection, OffsetRanges, ResendRequest, ResendStep } from "../../dead-letter-shapes";
-import { ask } from "../ui/api";
+import { ApiError, ask } from "../ui/api";
 
 export function listLetters(selection: LetterSelection): Promise<LetterList> {
-  return ask(`/api/dead-letters?${new URLSearchParams({ selection: JSON.stringify(selection) })}`);
+  const query = new URLSearchParams({ selection: JSON.stringify(selection) });
+  return ask<LetterList>(`/api/dead-letters?${query}`).catch(throwWithControls);
+}
+
+function throwWithControls(error: unknown): never {
+  if (!(error instanceof ApiError)) throw error;
+  throw new ApiError({ error: withControls(error.message), code: error.code, advice: withControls(error.advice) });
 }
 
 /** Runs a resend step by step, while `onStep` returns true. Returns the total, and the offsets that it began with. */
@@ -15,7 +22,7 @@ export async function resendInSteps(
   const report = emptyReport();
   let first: OffsetRanges | undefined;
   for (let { ranges } = request; ;) {
-    const step = await send("/api/dead-letters/resend", { ...request, ranges });
+    const step = await send("/api/dead-letters/resend", { ...request, ranges }).catch(throwWithControls);
     addReport(report, step.report);
     first ??= step.ranges;
     ranges = step.rest;
@@ -45,6 +52,7 @@ export function resendWords(request: ResendRequest): string[] {
   return [
     ...["dlq", "resend", topic, ...(chosen.length > 0 ? chosen : ["--all"])],
     ...words({ "dlq-header": headerNames, content, to, value, schema: subject }),
+    ...(request.raw ? ["--raw"] : []),
     ...(failedAgain ? ["--failed-again"] : []),
     ...(overwrite ? ["--overwrite"] : []),
     ...(force ? ["--force"] : []),

@@ -1,4 +1,4 @@
-import { type UseQueryResult, useQuery } from "@tanstack/react-query";
+import { keepPreviousData, type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { isLedger } from "../../../admin/dead-letters/ledger-names";
 import {
@@ -8,6 +8,7 @@ import {
   type ResendReport,
   reportLines,
 } from "../../../admin/dead-letters/reports";
+import { CONTROLS, withControls } from "../../dead-letter-controls";
 import type { LetterSelection } from "../../dead-letter-shapes";
 import type { Topic } from "../../shapes";
 import { TopicField } from "../messages/topic-field";
@@ -16,6 +17,7 @@ import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, DialogForm, ErrorNote, Loading, withCode } from "../ui/parts";
 import { isRepeatedInput } from "../ui/repeated-input";
+import { useSettled } from "../ui/settled";
 import { type Correction, CorrectionFields } from "./correction-fields";
 import { type Letter, LetterDetails } from "./letter-details";
 import { listLetters, resendInSteps, resendWords } from "./requests";
@@ -51,15 +53,18 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
   );
   const request = { ...selection, ...flags, content, to: to === origin ? undefined : to };
   const result = useRef<HTMLDivElement>(null);
-  // The preview depends on whether there is a correction, but not on its text.
-  const previewed = { ...request, value: correction.value === undefined ? undefined : "", raw: true, dryRun: true };
+  const settled = useSettled(correction);
+  const previewed = { ...request, ...settled, dryRun: true };
   const preview = useQuery({
     queryKey: ["resend-preview", previewed],
     queryFn: ({ signal }) => resendInSteps(ask, previewed, () => !signal.aborted),
+    // The checkboxes that a preview offers stay while the next one loads.
+    placeholderData: keepPreviousData,
     staleTime: Number.POSITIVE_INFINITY,
     gcTime: 0,
     retry: false,
   });
+  const isPreviewing = preview.isPending || preview.isPlaceholderData || settled !== correction;
   const work = useChange((send) =>
     resendInSteps(send, { ...request, ...correction, ranges: preview.data?.ranges, dryRun: false }, (sent) => {
       setProgress(sent);
@@ -71,7 +76,9 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
   useEffect(() => {
     if (isDone) result.current?.focus();
   }, [isDone]);
-  const { sent = 0, alreadySent = 0, failedAgain = 0, problems = [] } = preview.data?.report ?? {};
+  const { sent = 0, alreadySent = 0, failedAgain = 0, problems = [], warnings = [] } = preview.data?.report ?? {};
+  const canSend = sent > 0 && !isPreviewing;
+  const hasWarning = canSend && warnings.length > 0;
   const [toggled, setToggled] = useState("");
   const flag = (name: keyof typeof flags, label: string, isOffered: boolean): ReactNode =>
     isOffered || flags[name] || toggled === name ? (
@@ -90,14 +97,15 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
   return (
     <DialogForm
       title={letter === undefined ? "Send dead letters back" : `Send dead letter ${selection.records?.[0]} back`}
-      action={isDone ? "Done" : sent === 0 ? "Send" : `Send ${counted(sent, "record")}`}
-      isIncomplete={sent === 0}
+      action={isDone ? "Done" : canSend ? `Send ${counted(sent, "record")}${hasWarning ? " anyway" : ""}` : "Send"}
+      isDanger={hasWarning && !isDone}
+      isIncomplete={!canSend}
       work={isDone ? { ...work, start: () => isRepeatedInput() || onClose() } : work}
       onClose={onClose}
     >
       {letter === undefined ? null : <LetterDetails {...(failed.data ?? letter)} />}
       <fieldset className="form letter-fields" disabled={work.isPending || isDone}>
-        <TopicField label="To topic" value={to} topics={targets} onChange={setTo} />
+        <TopicField label={CONTROLS.to} value={to} topics={targets} onChange={setTo} />
         <ContentField value={content} onChange={setContent} />
         {failed.data === undefined ? null : (
           <CorrectionFields letter={failed.data} correction={correction} onChange={setCorrection} />
@@ -105,28 +113,24 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
         {flag("failedAgain", "Include the records that failed again", failedAgain > 0)}
         {flag(
           "overwrite",
-          "Replace newer values of these keys",
+          CONTROLS.overwrite,
           problems.some(({ reason }) => reason.includes(OVERWRITE_ADVICE)),
         )}
-        {flag(
-          "force",
-          "Send even if sent before",
-          selection.records !== undefined && alreadySent + problems.length > 0,
-        )}
+        {flag("force", CONTROLS.force, selection.records !== undefined && alreadySent + problems.length > 0)}
       </fieldset>
       <p className="small muted">
         Every group that reads the topic receives the records, without their dead-letter headers. {children}
       </p>
       <Equivalent words={resendWords({ ...request, ...correction })} />
-      {preview.isPending ? <Loading what="the preview" /> : null}
-      <ErrorNote error={preview.error ?? failed.error} />
+      {isPreviewing ? <Loading what="the preview" /> : null}
+      <ErrorNote error={isPreviewing ? failed.error : (preview.error ?? failed.error)} />
       <div ref={result} role="status" tabIndex={-1} className="letter-result">
         {work.isPending ? (
           <p>
             {count(progress)} of {count(sent)} sent. Closing this dialog stops the rest.
           </p>
         ) : (
-          <Report report={(work.data ?? preview.data)?.report} isDryRun={!isDone} />
+          <Report report={(work.data ?? (isPreviewing ? undefined : preview.data))?.report} isDryRun={!isDone} />
         )}
       </div>
     </DialogForm>
@@ -155,14 +159,14 @@ function ContentField({
 }) {
   return (
     <label className="field">
-      <span>Content from</span>
+      <span>{CONTROLS.content}</span>
       <select
         value={value ?? ""}
         onChange={({ target }) => onChange(CONTENT_SOURCES.find((each) => each === target.value))}
       >
         <option value="">the origin, if it has this record</option>
-        <option value="origin">the origin, without checking</option>
-        <option value="dead-letter">the dead letter</option>
+        <option value="origin">{CONTROLS.origin}</option>
+        <option value="dead-letter">{CONTROLS["dead-letter"]}</option>
       </select>
     </label>
   );
@@ -174,5 +178,21 @@ export function isTarget({ name, isInternal }: Topic): boolean {
 }
 
 function Report({ report, isDryRun }: { report: ResendReport | undefined; isDryRun: boolean }) {
-  return report && reportLines(report, isDryRun).map((line) => <p key={line}>{withCode(line)}</p>);
+  if (report === undefined) return null;
+  const reworded = (reasons: ResendReport["problems"]) =>
+    reasons.map((each) => ({ ...each, reason: withControls(each.reason) }));
+  const { problems, undecided, warnings } = report;
+  const shown = { ...report, problems: reworded(problems), undecided: reworded(undecided), warnings: [] };
+  return (
+    <>
+      {reportLines(shown, isDryRun).map((line) => (
+        <p key={line}>{withCode(line)}</p>
+      ))}
+      {warnings.map((text) => (
+        <p key={text} className="note is-amber">
+          {withCode(withControls(text))}
+        </p>
+      ))}
+    </>
+  );
 }

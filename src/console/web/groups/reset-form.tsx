@@ -1,6 +1,8 @@
+import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { formatOffsets, type SavedOffset } from "../../../admin/groups/offsets-file";
-import type { Reading } from "../../shapes";
+import { zoneName } from "../../moment";
+import type { ResetPlan } from "../../reset-shapes";
 import { partitionName } from "../../why-lag";
 import { useAction } from "../ui/act";
 import { ask } from "../ui/api";
@@ -9,7 +11,9 @@ import { Equivalent } from "../ui/equivalent";
 import { counted, ErrorNote, FieldError, findFieldError } from "../ui/parts";
 import { saveFile } from "../ui/save-file";
 import { readTextFile } from "../ui/text-file";
+import { formatTime } from "../ui/time";
 import type { Group } from "./group";
+import { OffsetMoves, UndoReset, usePastResets } from "./past-reset";
 
 /** Value of the option for all partitions. No partition can have this name. */
 const ALL = "";
@@ -18,19 +22,10 @@ const ALL = "";
 const FIELDS: Readonly<Record<string, { label: string; type: string } | undefined>> = {
   offset: { label: "Offset", type: "number" },
   shift: { label: "By (may be negative)", type: "number" },
-  time: { label: "At or after", type: "datetime-local" },
+  time: { label: `At or after (${zoneName()})`, type: "datetime-local" },
   group: { label: "Group", type: "text" },
   file: { label: "File", type: "file" },
 };
-
-interface Plan {
-  readonly plan: readonly (Pick<Reading, "topic" | "partition" | "committed"> & {
-    readonly target: number;
-    readonly isNew?: true;
-  })[];
-  readonly done: boolean;
-  readonly notes?: readonly string[];
-}
 
 /** Renders a form that exports the group's committed offsets, or previews and then resets them. */
 export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean }) {
@@ -44,14 +39,43 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
   ]);
   const only = scopes.get(chosen);
   const path = `/api/groups/${encodeURIComponent(group.group)}`;
-  const reset = useChange(async (send, dryRun: boolean) =>
-    send<Plan>(`${path}/reset`, { to, value: await requestValue(to, value, file), dryRun, only }),
+  const [edits, setEdits] = useState(0);
+  // A dry run belongs to the input that it was made with, even if its response comes after an edit.
+  const dryRun = useQuery({
+    queryKey: ["reset-preview", group.group, edits],
+    queryFn: async () => {
+      const request = { to, value: await requestValue(to, value, file), only };
+      return { request, ...(await ask<ResetPlan>(`${path}/reset`, { ...request, dryRun: true })) };
+    },
+    enabled: false,
+    gcTime: 0,
+  });
+  const preview = dryRun.isSuccess && !dryRun.isFetching ? dryRun.data : undefined;
+  const reset = useChange(
+    (send) => {
+      const previewed = preview?.plan.map(({ committed }) => committed);
+      return send<ResetPlan & { id: number }>(`${path}/reset`, { ...preview?.request, previewed, dryRun: false });
+    },
+    () => setEdits((count) => count + 1),
   );
+  const onEdit = (): void => {
+    setEdits(edits + 1);
+    reset.reset();
+  };
+  const past = usePastResets();
+  const last = past.data?.find((each) => each.group === group.group);
+  // The list may be behind this form's own reset, or know of a later one, or of its undo.
+  const isOutdated =
+    last !== undefined &&
+    reset.data !== undefined &&
+    (last.id === reset.data.id ? last.undone !== null : last.id > reset.data.id);
+  const done = isOutdated ? undefined : reset.data;
+  const error = dryRun.error ?? reset.error;
   const save = useAction();
   const exportOffsets = async (): Promise<void> =>
     saveFile(`${group.group}.csv`, "text/csv", formatOffsets(await ask<SavedOffset[]>(`${path}/offsets`)));
   const field = FIELDS[to];
-  const valueError = findFieldError(reset.error, "value");
+  const valueError = findFieldError(error, "value");
   return (
     <section className="card" aria-label="Reset offsets">
       <header>
@@ -70,7 +94,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
             value={chosen}
             onChange={(event) => {
               setChosen(event.target.value);
-              reset.reset();
+              onEdit();
             }}
           >
             <option value={ALL}>all partitions</option>
@@ -87,7 +111,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
               setTo(event.target.value);
               setValue(FIELDS[event.target.value]?.type === "number" ? "0" : "");
               setFile(undefined);
-              reset.reset();
+              onEdit();
             }}
           >
             <option value="earliest">the earliest</option>
@@ -111,40 +135,39 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
               onChange={(event) => {
                 setValue(event.target.value);
                 setFile(event.target.files?.[0]);
-                // The displayed result belongs to the previous value, so remove it.
-                reset.reset();
+                onEdit();
               }}
             />
             <FieldError id="reset-error" error={valueError} />
           </label>
         ) : null}
-        <button type="button" disabled={readOnly} onClick={() => reset.start(true)}>
+        <button
+          type="button"
+          disabled={readOnly}
+          onClick={() => {
+            reset.reset();
+            void dryRun.refetch();
+          }}
+        >
           Dry run
         </button>
         <button
           type="button"
           className="danger"
-          disabled={reset.data === undefined || reset.data.done}
-          onClick={() => reset.start(false)}
+          aria-disabled={preview === undefined || reset.isPending}
+          onClick={() => preview && reset.start()}
         >
           Reset
         </button>
       </div>
-      <ErrorNote error={valueError === null ? reset.error : null} />
-      {reset.data === undefined ? null : (
+      <ErrorNote error={valueError === null ? error : null} />
+      {preview === undefined ? null : (
         <>
           <p role="status" className="after-form">
-            {reset.data.done ? "Done." : "Nothing has changed yet."} {describeEffect(reset.data)}{" "}
-            {reset.data.notes?.join(" ")}
+            {reset.isPending ? "Resetting …" : reset.error === null ? "Nothing has changed yet." : ""}{" "}
+            {describeEffect(preview)}
           </p>
-          <ul className="plan">
-            {reset.data.plan.map((each) => (
-              <li key={`${each.topic}-${each.partition}`} className="mono">
-                {each.topic}-{each.partition}: {each.committed} → {each.target}
-              </li>
-            ))}
-          </ul>
-          {reset.data.done ? <UndoReset path={path} plan={reset.data.plan} /> : null}
+          <OffsetMoves plan={preview.plan} />
           <Equivalent
             words={[
               ...["group", "reset", group.group],
@@ -156,31 +179,19 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
           />
         </>
       )}
+      {preview !== undefined || done === undefined ? null : (
+        <p role="status" className="after-form">
+          Done. {describeEffect(done)}
+        </p>
+      )}
+      {preview !== undefined || last === undefined || last.id < (done?.id ?? 0) ? null : (
+        <>
+          {done === undefined ? <p className="after-form">Last reset, at {formatTime(last.atMs)}:</p> : null}
+          <OffsetMoves plan={last.plan} />
+          <UndoReset key={last.id} reset={last} />
+        </>
+      )}
     </section>
-  );
-}
-
-/** Offers to commit the offsets that the group had before a reset. */
-function UndoReset({ path, plan }: { path: string } & Pick<Plan, "plan">) {
-  const before = plan
-    .filter(({ isNew }) => !isNew)
-    .map(({ topic, partition, committed }) => ({ topic, partition, offset: committed }));
-  const undo = useChange((send) =>
-    send<Plan>(`${path}/reset`, { to: "file", value: formatOffsets(before), dryRun: false }),
-  );
-  if (before.length === 0) return null;
-  const isUsed = undo.isPending || undo.data !== undefined;
-  const rest = before.length < plan.length ? ["Partitions that had no offset keep the new one."] : [];
-  return (
-    <div className="after-form">
-      <button type="button" aria-disabled={isUsed} onClick={() => isUsed || undo.start()}>
-        {undo.data !== undefined ? "Undone" : "Undo"}
-      </button>{" "}
-      <span aria-live="polite">
-        {undo.data && ["The previous offsets are back.", ...rest, ...(undo.data.notes ?? [])].join(" ")}
-      </span>
-      <ErrorNote error={undo.error} />
-    </div>
   );
 }
 
@@ -191,7 +202,7 @@ async function requestValue(to: string, value: string, file: File | undefined): 
 }
 
 /** Says how many records the group will read again or skip. Some offsets may have no record. */
-function describeEffect({ plan }: Plan): string {
+function describeEffect({ plan, notes = [] }: ResetPlan): string {
   const sum = (sign: number): number =>
     plan.reduce((all, each) => all + Math.max(0, sign * (each.committed - each.target)), 0);
   const [again, skipped] = [sum(1), sum(-1)];
@@ -199,7 +210,7 @@ function describeEffect({ plan }: Plan): string {
     again === 0 ? "" : `read about ${counted(again, "record")} again`,
     skipped === 0 ? "" : `skip about ${counted(skipped, "record")}`,
   ].filter((effect) => effect !== "");
-  return effects.length === 0 ? "No offset moves." : `The group will ${effects.join(" and ")}.`;
+  return [effects.length === 0 ? "No offset moves." : `The group will ${effects.join(" and ")}.`, ...notes].join(" ");
 }
 
 /** Returns the `holdfast group reset` options for the form's target. */

@@ -38,7 +38,8 @@ const COLUMNS: readonly Column<LagRow>[] = [
   {
     title: "Read / s",
     isNumber: true,
-    cell: ({ rates }) => (rates === null ? "…" : formatRate(rates.consumptionRate)),
+    // Without a member, a commit cannot be told from a reset.
+    cell: ({ owner, rates }) => (owner === "" ? "–" : rates === null ? "…" : formatRate(rates.consumptionRate)),
   },
   {
     title: "Lag",

@@ -3,11 +3,13 @@ import type { InputFormat, SchemaChoice, SchemaVersion } from "../../shapes";
 import { useSubjectNames } from "../topics/topic-schemas";
 import { ask } from "../ui/api";
 import { ErrorNote } from "../ui/parts";
+import { useStatus } from "../ui/status";
 
 interface FormatFieldProps {
   readonly part: "key" | "value";
   readonly topic: string;
-  readonly format: InputFormat;
+  /** Null if the user has yet to choose one. */
+  readonly format: InputFormat | null;
   /** Whether a schema registry is configured. */
   readonly hasRegistry: boolean;
   onChange(format: InputFormat): void;
@@ -16,16 +18,22 @@ interface FormatFieldProps {
 const SCHEMA = "schema:";
 
 /**
- * Returns the default formats for a topic's keys and values. Prefers the topic's own schemas in the
- * registry, because consumers expect them, and falls back to text.
+ * Returns the default formats for a topic's keys and values: the topic's own schemas in the registry, because consumers
+ * expect them, or else text. A format is null while it is unknown whether the topic has a schema.
  */
-export function useDefaultFormats(topic: string, hasRegistry: boolean) {
+export function useDefaultFormats(topic: string) {
+  const status = useStatus();
+  const hasRegistry = (status.data?.schemaRegistry ?? null) !== null;
   const subjects = useSubjectNames(hasRegistry);
-  const formatOf = (part: FormatFieldProps["part"]): InputFormat => {
+  // A list from an earlier page may lack a schema that has been registered since.
+  const isLoading = status.isLoading || (hasRegistry && subjects.isFetching && !subjects.isFetchedAfterMount);
+  const isKnown = hasRegistry ? subjects.isSuccess : status.data !== undefined;
+  const formatOf = (part: FormatFieldProps["part"]): InputFormat | null => {
     const subject = `${topic}-${part}`;
-    return subjects.data?.some(({ name }) => name === subject) ? { subject, version: "latest" } : "text";
+    if (subjects.data?.some(({ name }) => name === subject)) return { subject, version: "latest" };
+    return isKnown ? "text" : null;
   };
-  return { key: formatOf("key"), value: formatOf("value"), isLoading: subjects.isLoading };
+  return { key: formatOf("key"), value: formatOf("value"), isLoading, error: subjects.error };
 }
 
 /**
@@ -48,17 +56,23 @@ export function FormatField({ part, topic, format, hasRegistry, onChange }: Form
       <label className="field">
         <span>{title} as</span>
         <select
-          value={typeof format === "string" ? format : SCHEMA + format.subject}
+          value={format === null ? "" : typeof format === "string" ? format : SCHEMA + format.subject}
           onChange={(event) => choose(event.target.value)}
         >
+          {format === null ? (
+            <option value="" disabled>
+              choose …
+            </option>
+          ) : null}
           <option value="text">text</option>
           <option value="json">JSON</option>
           <Schemas label="Schema of this topic" names={own} />
           <Schemas label={own.length === 0 ? "Schemas" : "Other schemas"} names={others} />
         </select>
       </label>
-      {typeof format === "string" ? null : <SchemaFields title={title} choice={format} onChange={onChange} />}
-      <ErrorNote error={subjects.error} />
+      {format === null || typeof format === "string" ? null : (
+        <SchemaFields title={title} choice={format} onChange={onChange} />
+      )}
     </>
   );
 }

@@ -44,9 +44,9 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onClose }: Produce
   const [key, setKey] = useState("");
   const [chosenKeyFormat, setKeyFormat] = useState<InputFormat | null>(null);
   const [chosenValueFormat, setValueFormat] = useState<InputFormat | null>(null);
-  const defaults = useDefaultFormats(topic, hasRegistry);
-  const keyFormat = chosenKeyFormat ?? defaults.key;
-  const valueFormat = chosenValueFormat ?? defaults.value;
+  const defaults = useDefaultFormats(topic);
+  const formats = { key: chosenKeyFormat ?? defaults.key, value: chosenValueFormat ?? defaults.value };
+  const [keyFormat, valueFormat] = [formats.key ?? "text", formats.value ?? "text"];
   const [to, setTo] = useState<string | null>(null);
   const [headers, setHeaders] = useState("");
   const [time, setTime] = useState("");
@@ -71,7 +71,12 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onClose }: Produce
     keyFormat,
     valueFormat: file === null ? valueFormat : "base64",
   };
+  const unchosen = (["key", "value"] as const).find((part) => request[part] !== null && formats[part] === null);
   const work = useChange((send) => {
+    if (unchosen !== undefined)
+      throw new Error(
+        `Nothing was sent, because it is unknown whether the ${unchosen}s of ${topic} have a schema. Wait for the registry, or choose a format.`,
+      );
     if (file !== null && valueFormat !== "text")
       throw new Error(`${file.name} is not UTF-8 text. To send its bytes unchanged, set “Value as” to text.`);
     return send<SendResult>("/api/messages/send", request);
@@ -91,15 +96,22 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onClose }: Produce
           with acks=all
         </p>
         <div className="field-row">
-          <FormatField part="key" topic={topic} format={keyFormat} hasRegistry={hasRegistry} onChange={setKeyFormat} />
+          <FormatField
+            part="key"
+            topic={topic}
+            format={formats.key}
+            hasRegistry={hasRegistry}
+            onChange={setKeyFormat}
+          />
           <FormatField
             part="value"
             topic={topic}
-            format={valueFormat}
+            format={formats.value}
             hasRegistry={hasRegistry}
             onChange={setValueFormat}
           />
         </div>
+        <ErrorNote error={defaults.error} />
         <div className="field-row">
           <div className="field">
             <label htmlFor="produced-key">Key (optional)</label>
@@ -214,7 +226,7 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onClose }: Produce
             </label>
           </div>
         </details>
-        {request.value === "" ? null : usesSchema ? (
+        {request.value === "" || unchosen !== undefined ? null : usesSchema ? (
           <p className="small muted">
             There is no equivalent command, because the command line does not encode with schemas.
           </p>

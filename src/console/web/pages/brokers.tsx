@@ -149,7 +149,7 @@ export function Page() {
       </div>
       {broker === undefined ? null : (
         <>
-          <Configs id={broker} />
+          <Configs key={broker} id={broker} />
           <Versions id={broker} />
         </>
       )}
@@ -250,12 +250,11 @@ function Configs({ id }: { id: string }) {
   const section = useRef<HTMLElement>(null);
   const isLoaded = configs.data !== undefined;
   // Scroll to the section, because on a phone the broker cards push it out of view.
-  // biome-ignore lint/correctness/useExhaustiveDependencies: each broker's configs get the focus once
   useEffect(() => {
     if (!isLoaded) return;
     section.current?.focus({ preventScroll: true });
     section.current?.scrollIntoView();
-  }, [id, isLoaded]);
+  }, [isLoaded]);
   return (
     <section className="card is-target" aria-label={`Configs of broker ${id}`} ref={section} tabIndex={-1}>
       {configs.isPending ? <Loading what="configs" /> : null}

@@ -271,7 +271,11 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
     gcTime: 0,
   });
   const register = useChange(
-    (send) => send(`/api${path}/versions`, validRequest()),
+    async (send) => {
+      const { knownVersion } = await send<{ knownVersion: number | null }>(`/api${path}/versions`, validRequest());
+      if (knownVersion !== null)
+        throw new Error(`This is already version ${knownVersion} of ${name}, so nothing has changed.`);
+    },
     async () => {
       onClose();
       await navigate({ to: "/schemas", search: { subject: name } });

@@ -6,6 +6,7 @@ import { zoneName } from "../../moment";
 import type { CopyList, KeptEntry, ListedCopy, UndoReport, UndoResult } from "../../shapes";
 import { hasWords } from "../../sort";
 import { configQuantity } from "../../units";
+import { canUndo, usePastResets } from "../groups/past-reset";
 import { ask } from "../ui/api";
 import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
@@ -14,6 +15,7 @@ import { THAT_YOU_MAY_SEE } from "../ui/signed-in";
 import { useStatus } from "../ui/status";
 import { EntryCard } from "../undo/entry-card";
 import { PurgeDialog } from "../undo/purge-dialog";
+import { ResetCard } from "../undo/reset-card";
 import { RestoreDialog } from "../undo/restore-dialog";
 import { CopyDialog, RetainedCopies } from "../undo/retained-copies";
 
@@ -43,6 +45,7 @@ export function Page() {
     queryFn: () => ask<CopyList>("/api/undo/copies"),
     refetchInterval: 4000,
   });
+  const pastResets = usePastResets();
   // Move the focus, because the button that had it may have disappeared.
   useEffect(() => {
     if (outcome !== null) outcomeNote.current?.focus();
@@ -59,14 +62,16 @@ export function Page() {
   const { copies = [], olderBrokers = [] } = retained.data ?? {};
   const matches = ({ topic }: { topic: string }): boolean => hasWords(topic, q);
   const [found, foundCopies] = [entries.filter(matches), copies.filter(matches)];
-  const isEmpty = entries.length + copies.length === 0;
-  const hasMatches = found.length + foundCopies.length > 0;
+  const { data: resets = [] } = pastResets;
+  const foundResets = resets.filter(({ group, plan }) => hasWords(group, q) || plan.some(matches));
+  const isEmpty = entries.length + copies.length + resets.length === 0;
+  const hasMatches = found.length + foundCopies.length + foundResets.length > 0;
   return (
     <div className="page">
       <header className="page-head">
         <div>
           <p className="eyebrow">Undo</p>
-          <h1>{heading(report.data)}</h1>
+          <h1>{heading(report.data, resets.filter(canUndo).length)}</h1>
           {windowMs === 0 ? null : (
             <p className="lede">
               Deleted topics and records, and what a shorter retention removes, are kept for{" "}
@@ -111,7 +116,9 @@ export function Page() {
           <Equivalent words={["config", "alter", "broker", `${WINDOW_CONFIG}=${DAY_MS}`]} />
         </section>
       )}
-      {!isEmpty && !hasMatches ? <Empty title="No matching topics" /> : null}
+      {!isEmpty && !hasMatches ? (
+        <Empty title={resets.length === 0 ? "No matching topics" : "No matching topics or groups"} />
+      ) : null}
       {found.slice(0, MAX_CARDS).map((entry) => (
         <EntryCard
           key={entry.id}
@@ -124,6 +131,10 @@ export function Page() {
       {found.length <= MAX_CARDS ? null : (
         <p className="muted small">{count(found.length - MAX_CARDS)} older ones are not shown; find them by name.</p>
       )}
+      {foundResets.map((reset) => (
+        <ResetCard key={reset.id} reset={reset} />
+      ))}
+      {report.isSuccess ? <ErrorNote error={pastResets.error} /> : null}
       {foundCopies.length === 0 ? null : (
         <RetainedCopies copies={foundCopies} onOpen={(copy) => setOpen({ dialog: "copy", copy })} />
       )}
@@ -162,9 +173,11 @@ export function Page() {
   );
 }
 
-function heading(report: UndoReport | undefined): string {
+function heading(report: UndoReport | undefined, resets: number): string {
+  const counts = Object.entries({ deletion: report?.entries.length ?? 0, reset: resets });
+  const undoable = counts.flatMap(([kind, many]) => (many === 0 ? [] : counted(many, kind)));
+  if (undoable.length > 0) return `${undoable.join(" and ")} can be undone`;
   if (report === undefined) return "Undo";
-  if (report.entries.length > 0) return `${counted(report.entries.length, "deletion")} can be undone`;
   return report.windowMs > 0 ? `Nothing to undo${THAT_YOU_MAY_SEE}` : "The undo is off";
 }
 

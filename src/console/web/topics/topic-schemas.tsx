@@ -35,5 +35,6 @@ export function useSubjectNames(hasRegistry: boolean) {
     queryKey: ["subjects", "names"],
     queryFn: () => ask<readonly Pick<Subject, "name">[]>("/api/subjects?names=1"),
     enabled: hasRegistry,
+    refetchInterval: ({ state }) => state.error !== null && 3000,
   });
 }

@@ -1,5 +1,5 @@
 import type { QueryClient } from "@tanstack/react-query";
-import { useContext, useState } from "react";
+import { useContext, useEffect, useState } from "react";
 import { ChangeRequests, pause, type Send } from "./change-requests";
 import { QueryClientContext } from "./query-client";
 import { isRepeatedInput } from "./repeated-input";
@@ -14,9 +14,12 @@ interface ChangeState<Result> {
 export interface Change<Result, Input = void> extends ChangeState<Result> {
   /** Runs the change, unless it is running or the user's click or key merely repeats the previous one. */
   start(input: Input): void;
-  /** Forgets the last result or error. */
+  /** Forgets the last result or error. If the change is still running, its error is shown outside the form. */
   reset(): void;
 }
+
+/** Functions that show the error of a change whose form is gone. */
+export const lateFailureListeners = new Set<(error: unknown) => void>();
 
 const IDLE = { isPending: false, error: null, data: undefined };
 /** Longest time for which a dialog stays open while the page behind it is refreshed, in ms. */
@@ -34,7 +37,13 @@ export function useChange<Result, Input = void>(
   const shared = useContext(QueryClientContext);
   const [state, setState] = useState<ChangeState<Result>>(IDLE);
   // State would not do for these, because a second click can come before the next render.
-  const [current] = useState(() => ({ isRunning: false, requests: new ChangeRequests() }));
+  const [current] = useState(() => ({ isRunning: false, isLeft: false, requests: new ChangeRequests() }));
+  useEffect(
+    () => () => {
+      current.isLeft = true;
+    },
+    [current],
+  );
   const perform = async (input: Input): Promise<void> => {
     setState({ ...IDLE, isPending: true });
     try {
@@ -48,7 +57,8 @@ export function useChange<Result, Input = void>(
     } catch (error) {
       // A part of the change may have been made.
       void refresh(shared.client);
-      setState({ ...IDLE, error });
+      if (current.isLeft) for (const listener of lateFailureListeners) listener(error);
+      setState(current.isLeft ? IDLE : { ...IDLE, error });
     } finally {
       current.isRunning = false;
     }
@@ -58,9 +68,11 @@ export function useChange<Result, Input = void>(
     start(input) {
       if (current.isRunning || isRepeatedInput()) return;
       current.isRunning = true;
+      current.isLeft = false;
       void perform(input);
     },
     reset() {
+      current.isLeft = true;
       if (!current.isRunning) setState(IDLE);
     },
   };

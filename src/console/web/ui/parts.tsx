@@ -167,7 +167,13 @@ interface DialogFormProps {
 export function DialogForm(props: DialogFormProps) {
   const { title, action, isDanger, isIncomplete, fields = [], work, onClose, children } = props;
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog
+      title={title}
+      onClose={() => {
+        work.reset();
+        onClose();
+      }}
+    >
       <form
         className="form"
         onSubmit={(event) => {
