@@ -92,6 +92,11 @@ async function approach(standby: Standby, round: Stored<Round>, service: Service
       "base",
       `The rounds after ${momentText(reached.takenAt)} were missed. Continuing with backup ${round.chain.base}.`,
     );
+  if (round.lacksUsers)
+    service.warn(
+      "users",
+      "The backup lacks the SCRAM users, so `promote` will need --add-scram or --allow-incomplete.",
+    );
   await standby.advance(round);
   if (round.flaw === null) service.resolve("round", `Following from ${momentText(round.takenAt)} on.`);
   return true;

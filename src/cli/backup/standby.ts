@@ -55,8 +55,6 @@ export async function follow(place: string, options: FollowOptions): Promise<voi
     followBackup(site, untilSignal(), (round) => {
       if (options.json) printJson({ ...roundSummary(round), ...clusterSummary(state.cluster) });
       else if (isFirst) print(`Node ${site.layout.nodeId} is at ${momentText(round.takenAt)}, and follows ${place}.`);
-      if (isFirst && round.lacksUsers)
-        note("The backup lacks the SCRAM users, so `promote` will need --add-scram or --allow-incomplete.");
       [reachedMs, isFirst] = [round.takenAt, false];
       if (round.flaw === null) state.age.onSeen(round.takenAt);
     }),
