@@ -108,6 +108,7 @@ test("the chapter is played with the keyboard: a third stops, a leader and a mem
   await expect(page.locator(".chapter-header b")).toHaveText("Guess what happens");
   await page.goto(`${stage.server.url}learn?way=guesses`);
   await expect(page.locator(".guesses li")).toHaveText([/dies again.*It stays down.*A whole cluster, alive/]);
+  await expect(page.locator(".next-chapter")).toContainText("1 of 25 chapters done");
   await page.context().close();
 });
 

@@ -148,7 +148,7 @@ test("the coding lesson lists what its consumer read, and says that acks 0 was n
 
 test("the “Build a proof” lesson detects a topic that is created outside the lesson", async () => {
   await open("Build a proof");
-  await page.getByText(/^(npx --no-install )?holdfast topic create proof:1:3$/).waitFor();
+  await page.getByText(/^(npx --no-install )?holdfast topic create proof:1:3 --bootstrap-server \S+$/).waitFor();
   await checkPage("prove");
   const headers = { "Content-Type": "application/json" };
   const body = JSON.stringify({ name: "proof", partitions: 1, replicas: 3, configs: {} });
@@ -156,7 +156,7 @@ test("the “Build a proof” lesson detects a topic that is created outside the
   await untilProved("It exists, with 3 replicas.");
   await go().focus();
   await page.keyboard.press("Enter");
-  await page.getByText(/\| (npx --no-install )?holdfast produce proof$/).waitFor();
+  await page.getByText(/\| (npx --no-install )?holdfast produce proof --bootstrap-server \S+$/).waitFor();
 });
 
 test("the “Look inside” lesson shows that all replicas of a message have the same checksum", async () => {

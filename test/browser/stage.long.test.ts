@@ -159,7 +159,6 @@ test("the story can be completed by pressing only the suggested button", async (
   await open();
   await page.getByRole("button", { name: "Your last table and quiz" }).press("Enter");
   await expect(page.locator("[data-row][data-light=lit]")).toHaveCount(5);
-  await page.locator(".tabs label", { hasText: "Check yourself" }).click();
   await expect(page.locator("#quiz .is-right")).toContainText("In your run");
   await untilInSync(stage.cluster, "breakdown");
 });

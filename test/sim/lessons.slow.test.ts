@@ -1,127 +1,262 @@
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { before, test } from "node:test";
-import type { ConsoleEvent } from "../../src/console/event.ts";
+import { recordPorts } from "../../src/admin/client/record-ports.ts";
+import { GroupReader } from "../../src/admin/groups/group-reader.ts";
+import type { StoryBase } from "../../src/console/event.ts";
 import { Account } from "../../src/learn/lessons/account.ts";
+import type { ProgramStep, StepResult } from "../../src/learn/lessons/checks.ts";
 import { CODE_STEPS } from "../../src/learn/lessons/code-steps.ts";
-import { proofLines, proofSteps } from "../../src/learn/lessons/proof-steps.ts";
-import type { Command } from "../../src/learn/tab/protocol.ts";
-import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.ts";
+import { PROOF_STEPS, proofLines, SIMULATED_PROOF_STEPS } from "../../src/learn/lessons/proof-steps.ts";
+import { SimulatedConsole } from "../support/simulated-console.ts";
 
-// Performs the lessons' tasks on a simulated cluster, and checks that the cluster's events complete
-// the steps.
+// Gives each checked step of the lessons a right solution and plausible wrong ones, on a simulated cluster.
+// test/e2e/lesson-reads.slow.test.ts has the consumers whose outcome depends on a real client.
 
-const PARTITION = { topic: "proof", partition: 0 };
-const FRAME_US = 16_667;
-
-let world: TabWorld;
-const events: ConsoleEvent[] = [];
-
-async function execute<Body>(path: string, body: Command["body"]): Promise<Body> {
-  let response: RouteResponse | null = null;
-  const { answer } = await world.do({ path, body });
-  void answer.then((each) => {
-    response = each;
-  });
-  while (response === null) await world.runTo(world.us + FRAME_US);
-  const { status, body: result } = response as RouteResponse;
-  assert.equal(status, 200, JSON.stringify(result));
-  return result as Body;
-}
-
-const send = (value: string, acks = -1) =>
-  execute<{ leader: number }>("/api/run", { ...PARTITION, run: value, value, key: null, acks });
-
-const read = (offset: number) =>
-  execute<{ value: string }>("/api/read", { ...PARTITION, run: "r", offset, sentCrc: null, group: "me" });
-
-function account(from = 0): Account {
-  const found = new Account(PARTITION.topic, null);
-  for (const event of events.slice(0, from)) found.apply(event);
-  found.clearPrograms();
-  for (const event of events.slice(from)) found.apply(event);
-  return found;
-}
+let simulated: SimulatedConsole;
+let attempts = 0;
 
 before(async () => {
-  world = new TabWorld(5, [], () => new Promise((resolve) => setImmediate(resolve)));
-  world.feed.watch(0, { ...PARTITION, onEvent: (event) => events.push(event) });
-  await world.runTo(1_000_000);
+  simulated = await SimulatedConsole.start();
 });
 
-test("each step of the proof lesson reports what is missing until the cluster's events complete it", async () => {
-  const steps = proofSteps(true);
-  const [make, write, kill, count] = steps.map(
-    ({ check }) =>
-      () =>
-        check(account()),
+/** What a learner does to a topic of its own. */
+class Attempt {
+  readonly topic = `topic-${++attempts}`;
+  account = new Account(this.topic, null);
+  private sent = 0;
+
+  /** Begins the step. Returns a function that ends it. */
+  async begin(): Promise<() => void> {
+    const { topic } = this;
+    const base = await simulated.route<StoryBase>(`/api/story?topic=${topic}`);
+    this.account = new Account(topic, base);
+    return simulated.feed.watch(base.seq, { topic, partition: 0, onEvent: (event) => this.account.apply(event) });
+  }
+
+  create(partitions = 1, replicas = 3): Promise<unknown> {
+    return simulated.route("/api/topics", { name: this.topic, partitions, replicas, configs: {} });
+  }
+
+  async send(count: number, acks = -1): Promise<void> {
+    for (let n = 0; n < count; n++) {
+      const run = String(++this.sent);
+      await simulated.route("/api/run", { topic: this.topic, partition: 0, run, value: run, key: null, acks });
+    }
+  }
+
+  async fault(verb: string, role: "leader" | "follower"): Promise<void> {
+    const broker = [1, 2, 3].find((id) => (id === this.account.leader) === (role === "leader"));
+    await simulated.route("/api/fault", { verb, broker });
+    await simulated.pass(3000);
+  }
+
+  /** Sends `count` messages before the fault, and as many after it. */
+  async sendAround(count: number, verb: string, role: "leader" | "follower", acks = -1): Promise<void> {
+    await this.send(count, acks);
+    await this.fault(verb, role);
+    await this.send(count, acks);
+  }
+
+  /** Runs the consumer of `holdfast consume --group`, which stops after `limit` messages. */
+  async consume({ fromBeginning = true, commits = true, limit = Number.POSITIVE_INFINITY, group = "me" } = {}) {
+    const ports = await recordPorts();
+    const options = { fromBeginning, commits, follow: false, assignors: ["range"] as const };
+    let count = 0;
+    await simulated.admin((admin) =>
+      new GroupReader(admin, `${group}-${this.topic}`, this.topic, ports, options).read(() => ++count < limit),
+    );
+  }
+}
+
+type Solution = (attempt: Attempt) => Promise<unknown>;
+
+interface Solutions {
+  /** What earlier steps have done. Default: they have created the topic. */
+  readonly given?: Solution;
+  readonly right: readonly [solve: Solution, says: RegExp];
+  readonly wrong: Readonly<Record<string, readonly [solve: Solution, hint: RegExp]>>;
+}
+
+const inOrder =
+  (...parts: readonly Solution[]): Solution =>
+  async (attempt) => {
+    for (const part of parts) await part(attempt);
+  };
+
+const READING: Solutions = {
+  given: inOrder(
+    (it) => it.create(),
+    (it) => it.send(6),
+  ),
+  right: [
+    inOrder(
+      (it) => it.consume({ limit: 2 }),
+      (it) => it.consume(),
+    ),
+    /^(All 6 messages are there|6 of 6 messages were read)/,
+  ],
+  wrong: {
+    "a consumer that begins at the end": [
+      (it) => it.consume({ fromBeginning: false }),
+      /^0 of 6 .* from the beginning\?/,
+    ],
+    "a consumer that never commits": [(it) => it.consume({ commits: false }), /^0 of 6 .* crashed/],
+    "a consumer that stops early": [(it) => it.consume({ limit: 4 }), /^4 of 6 .* stopped early/],
+    "a consumer that never commits, and then one that begins at the end": [
+      inOrder(
+        (it) => it.consume({ commits: false }),
+        (it) => it.consume({ fromBeginning: false }),
+      ),
+      /^0 of 6 /,
+    ],
+    "a group that has committed the end before it reads from the beginning": [
+      inOrder(
+        (it) => it.consume({ fromBeginning: false }),
+        (it) => it.consume(),
+      ),
+      /^0 of 6 .* use a new group/,
+    ],
+    "a consumer that gets only a later message": [
+      inOrder(
+        (it) => it.consume({ fromBeginning: false }),
+        (it) => it.send(1),
+        (it) => it.consume(),
+      ),
+      /^1 of 7 .* from the beginning\?/,
+    ],
+  },
+};
+
+/** The solutions of each checked step, by its heading. */
+const SOLUTIONS: Readonly<Record<string, Solutions>> = {
+  "Run this code.": {
+    right: [(it) => it.send(1), /acknowledged it\. Its offset.* is 0/],
+    wrong: {
+      "acks 0": [(it) => it.send(1, 0), /needs acks: -1/],
+      "acks 1": [(it) => it.send(1, 1), /needs acks: -1/],
+    },
+  },
+  "Change acks from -1 to 0.": {
+    right: [(it) => it.send(1, 0), /stored anyway/],
+    wrong: {
+      "unchanged code": [(it) => it.send(1), /Set acks to 0/],
+      "acks 1": [(it) => it.send(1, 1), /Set acks to 0/],
+    },
+  },
+  "Send 20 messages, and kill the leader meanwhile.": {
+    right: [(it) => it.sendAround(10, "kill", "leader"), /^20 messages, all acknowledged/],
+    wrong: {
+      "the previous step's acks": [(it) => it.sendAround(10, "kill", "leader", 0), /uses acks: 0\. Change it back/],
+      "too few messages": [(it) => it.sendAround(5, "kill", "leader"), /^10 of 20 /],
+      "acks -1 for only the last message": [
+        inOrder(
+          (it) => it.sendAround(10, "kill", "leader", 1),
+          (it) => it.send(1),
+        ),
+        /^1 of 20 .* with acks: -1/,
+      ],
+      "a killed follower": [(it) => it.sendAround(10, "kill", "follower"), /was a follower/],
+      "a kill after the loop": [
+        inOrder(
+          (it) => it.send(20),
+          (it) => it.fault("kill", "leader"),
+        ),
+        /not killed in between/,
+      ],
+    },
+  },
+  "Read your messages.": READING,
+  "Create a topic with three replicas.": {
+    given: async () => undefined,
+    right: [(it) => it.create(), /^It exists, with 3 replicas/],
+    wrong: {
+      "one replica": [(it) => it.create(1, 1), /fewer than three replicas/],
+      "swapped numbers": [(it) => it.create(3, 1), /has 3 partitions/],
+    },
+  },
+  "Write one line after another.": {
+    right: [(it) => it.send(5), /^5 lines are acknowledged/],
+    wrong: {
+      "acks=1": [(it) => it.send(5, 1), /uses acks=1\. Use acks=all/],
+      "acks=0": [(it) => it.send(5, 0), /uses acks=0.* Use acks=all/],
+      "a single line": [(it) => it.send(1), /^1 of 5 /],
+    },
+  },
+  "Kill the leader while your program writes.": {
+    right: [(it) => it.sendAround(1, "kill", "leader"), /was killed, broker \d took over/],
+    wrong: {
+      "a killed follower": [(it) => it.sendAround(1, "kill", "follower"), /was a follower/],
+      "a paused leader": [(it) => it.sendAround(1, "pause", "leader"), /was only paused/],
+      "a leader that is stopped cleanly": [(it) => it.sendAround(1, "stop", "leader"), /was only stopped/],
+      "a leader that is only cut off": [(it) => it.sendAround(1, "partition", "leader"), /no broker was killed/],
+      "a program that has ended": [
+        inOrder(
+          (it) => it.send(1),
+          (it) => it.fault("kill", "leader"),
+        ),
+        /Is your program still writing/,
+      ],
+    },
+  },
+  "Count the messages.": READING,
+};
+
+async function judge(step: ProgramStep, solve: Solution): Promise<StepResult & { account: Account }> {
+  const attempt = new Attempt();
+  await (SOLUTIONS[step.heading ?? ""].given ?? ((it) => it.create()))(attempt);
+  const end = await attempt.begin();
+  assert.deepEqual(step.check(attempt.account), { isDone: false, says: "" });
+  await solve(attempt);
+  await simulated.pass(100);
+  end();
+  if (attempt.account.failures.length + attempt.account.elections.length > 0) {
+    await simulated.route("/api/fault", { verb: "heal", broker: null });
+    await simulated.pass(5000);
+  }
+  return { ...step.check(attempt.account), account: attempt.account };
+}
+
+for (const step of [...CODE_STEPS, ...SIMULATED_PROOF_STEPS]) {
+  const { right, wrong = {} } = SOLUTIONS[step.heading ?? ""] ?? {};
+  test(`“${step.heading}” accepts its solution`, async () => {
+    const { isDone, says } = await judge(step, right[0]);
+    assert.match(says, right[1]);
+    assert.ok(isDone);
+  });
+  for (const [name, [solve, hint]] of Object.entries<Solutions["right"]>(wrong))
+    test(`“${step.heading}” rejects ${name}, with a hint`, async () => {
+      const { isDone, says } = await judge(step, solve);
+      assert.match(says, hint);
+      assert.ok(!isDone);
+    });
+}
+
+test("every checked step of every lesson has at least two wrong solutions here", async () => {
+  const folder = new URL("../../src/learn/lessons/", import.meta.url);
+  const files = readdirSync(folder).filter((name) => !name.includes(".test."));
+  const modules: object[] = await Promise.all(files.map((name) => import(new URL(name, folder).href)));
+  const exported = modules.flatMap((each) => Object.entries(each));
+  const steps: ProgramStep[] = exported.flatMap(([, value]) => value).filter((each) => each?.check !== undefined);
+  const played = [...CODE_STEPS, ...SIMULATED_PROOF_STEPS].map(({ heading }) => heading);
+  assert.deepEqual(new Set(steps.map(({ heading }) => heading)), new Set(played));
+  for (const { heading = "" } of steps) assert.ok(Object.keys(SOLUTIONS[heading]?.wrong ?? {}).length >= 2, heading);
+  // `checkAllRead` belongs to steps above, and src/learn/lessons/see.test.ts has the wrong moments of `checkFirstCopy`.
+  const checks = exported.map(([name]) => name).filter((name) => /^check[A-Z]/.test(name));
+  assert.deepEqual(checks.sort(), ["checkAllRead", "checkFirstCopy"]);
+});
+
+test("on real brokers, the page's own messages are no proof", async () => {
+  assert.match((await judge(PROOF_STEPS[1], (it) => it.send(5))).says, /Use your own program/);
+});
+
+test("the proof's receipt has what was acknowledged and read", async () => {
+  const solve = inOrder(
+    (it) => it.sendAround(4, "kill", "leader"),
+    (it) => it.consume({ limit: 7 }),
   );
-  assert.deepEqual(make(), { isDone: false, says: "" });
-  const topic = { name: PARTITION.topic, partitions: 1, configs: {} };
-  await execute("/api/topics", { ...topic, replicas: 1 });
-  assert.match(make().says, /fewer than three replicas/);
-  await execute(`/api/topics/${PARTITION.topic}/delete`, { typed: PARTITION.topic });
-  await execute("/api/topics", { ...topic, replicas: 3 });
-  assert.deepEqual(make(), { isDone: true, says: "It exists, with 3 replicas." });
-
-  await send("hasty", 1);
-  assert.match(write().says, /acks=1/);
-  assert.match(proofSteps(false)[1].check(account()).says, /Use your own program/);
-  for (const value of ["a", "b", "c", "d", "e"]) await send(value);
-  assert.ok(write().isDone);
-
-  const { leader } = account();
-  const copy = [1, 2, 3].find((id) => id !== leader);
-  await execute("/api/fault", { verb: "kill", broker: copy });
-  assert.match(kill().says, /was a follower/);
-  await execute("/api/fault", { verb: "restart", broker: copy });
-  await send("f");
-  await execute("/api/fault", { verb: "kill", broker: leader });
-  await send("g");
-  assert.ok(kill().isDone, kill().says);
-
-  for (let offset = 0; offset < 7; offset++) await read(offset);
-  assert.deepEqual(count(), { isDone: false, says: "7 of 8 messages were read. Is your program still writing?" });
-  assert.equal((await read(7)).value, "g");
-  assert.deepEqual(count(), { isDone: true, says: "8 of 8 messages were read: nothing is missing." });
-  const lines = Object.fromEntries(proofLines(account(), true).map(({ name, value }) => [name, value]));
-  assert.deepEqual([lines["in the log"], lines.acknowledged, lines.read], ["8", "8", "8"]);
+  const { account } = await judge(SIMULATED_PROOF_STEPS[2], solve);
+  const lines = Object.fromEntries(proofLines(account, true).map(({ name, value }) => [name, value]));
+  assert.deepEqual([lines["in the log"], lines.acknowledged, lines.read], ["8", "8", "7"]);
   assert.match(lines["without a leader for"], /^\d+ ms, simulated time$/);
-  await execute("/api/fault", { verb: "restart", broker: leader });
-});
-
-test("steps are completed by events that the learner's own code causes, but not by earlier events", async () => {
-  const [first, silent, many, all] = CODE_STEPS;
-  let from = events.length;
-  const says = (step: typeof first) => step.check(account(from));
-  assert.deepEqual(says(first), { isDone: false, says: "" });
-  await send("hello");
-  assert.match(says(first).says, /offset.* is 8/);
-
-  from = events.length;
-  await send("hello");
-  assert.match(says(silent).says, /Set acks to 0/);
-  await send("hello", 0);
-  await world.runTo(world.us + 100_000);
-  assert.ok(says(silent).isDone);
-
-  from = events.length;
-  await send("unsafe", 0);
-  await world.runTo(world.us + 100_000);
-  assert.match(says(many).says, /uses acks: 0\. Change it back/);
-
-  from = events.length;
-  for (let n = 0; n < 10; n++) await send(`${n}`);
-  assert.equal(says(many).says, "10 of 20 messages are acknowledged.");
-  for (let n = 10; n < 20; n++) await send(`${n}`);
-  assert.match(says(many).says, /the leader was not killed/);
-  await execute("/api/fault", { verb: "kill", broker: account().leader });
-  await send("20");
-  assert.ok(says(many).isDone, says(many).says);
-
-  from = events.length;
-  const { end } = account();
-  for (let offset = 5; offset < end; offset++) await read(offset);
-  assert.match(says(all).says, /from the beginning\?$/);
-  for (let offset = 0; offset < 5; offset++) await read(offset);
-  assert.ok(says(all).isDone, says(all).says);
 });

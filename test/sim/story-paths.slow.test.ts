@@ -5,8 +5,9 @@ import { SeededRandom } from "../../src/core/base/random.ts";
 import { lessonTopicName } from "../../src/learn/chapters/chapter.ts";
 import { learn } from "../../src/learn/chapters/learn.ts";
 import { listIds } from "../../src/learn/story/parts.ts";
-import { describeFailure, retell } from "../../src/learn/story/retell.ts";
+import { retell } from "../../src/learn/story/retell.ts";
 import type { Story } from "../../src/learn/story/story.ts";
+import { summarize } from "../../src/learn/story/summary.ts";
 import { buildPageTexts, type PageAction, type PageTexts } from "../../src/learn/story/telling.ts";
 import { explainTerms } from "../../src/learn/story/terms.ts";
 import { ChapterPlayer } from "../support/chapter-player.ts";
@@ -104,7 +105,7 @@ async function checkPath(detours: readonly Detour[], seed = 1): Promise<void> {
   const { rows, stations, transcript } = recap;
   const evidence = (row: number, name: string) => rows[row - 1].evidence.find(({ label }) => label === name)?.value;
   assert.equal(recap.run?.value, value);
-  assert.match(describeFailure(recap), new RegExp(`^Broker ${broker}, the leader, failed\\..* ms\\.$`));
+  assert.match(summarize(recap).failure, new RegExp(`^Broker ${broker}, the leader, failed\\..* ms\\.$`));
   assert.match(stations[3].note, new RegExp(`^broker ${broker}.* killed`));
   assert.deepEqual(
     // The last station needs an offset commit, which a minority of the brokers cannot store.

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { early } from "../../src/learn/chapters/machines.ts";
 import { readLink, writeLink } from "../../src/learn/tab/link.ts";
 import { ChapterPlayer, moveSequencesOf, SIMULATED_CHAPTERS } from "../support/chapter-player.ts";
 import { sample } from "../support/variants.ts";
@@ -31,3 +32,11 @@ for (const seed of sample(SEEDS)) {
     assert.deepEqual(readLink(writeLink(link)), link);
   });
 }
+
+test("only the cut-off leader gets the message, even if each request takes longer than an election", async () => {
+  const player = new ChapterPlayer(2);
+  const run = await player.begin(early);
+  player.commandDelayUs = 5_000_000;
+  for (const move of early.steps) await player.take(run, move);
+  assert.equal(player.play.lostCount, 1);
+});

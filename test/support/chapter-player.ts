@@ -56,6 +56,8 @@ export class ChapterPlayer implements ChapterHost {
   private readonly world: TabWorld;
   private readonly commands: (Command & { onAnswer(answer: RouteResponse): void })[] = [];
   private readonly waiting = new Map<() => boolean, () => void>();
+  /** Time that each command takes to arrive, in µs. With a delay, the player acts like a page of real brokers. */
+  commandDelayUs = 0;
   play = new Play(-1);
   story: Story | null = null;
   private runs = 0;
@@ -63,6 +65,10 @@ export class ChapterPlayer implements ChapterHost {
 
   constructor(seed: number) {
     this.world = new TabWorld(seed, [], turn);
+  }
+
+  get isSimulated(): boolean {
+    return this.commandDelayUs === 0;
   }
 
   get cluster(): SimulatedCluster {
@@ -188,6 +194,7 @@ export class ChapterPlayer implements ChapterHost {
     const latest = world.us + MAX_MOVE_US;
     while (!isSatisfied() && world.us < latest) {
       for (const { path, body, onAnswer } of commands.splice(0)) {
+        if (!this.isSimulated) await world.runTo(world.us + this.commandDelayUs);
         const { answer } = await world.do({ path, body });
         void answer.then(onAnswer);
       }

@@ -7,6 +7,7 @@ import { ConsoleFeed } from "../../src/console/server/feed/feed.ts";
 import { ProcessHistory } from "../../src/console/server/feed/process-history.ts";
 import { HistoryRecorder } from "../../src/console/server/history-recorder.ts";
 import { addRoutes } from "../../src/console/server/routes/routes.ts";
+import { courseRoutes } from "../../src/learn/server/routes.ts";
 import { ClientWorld } from "../../src/learn/tab/client-world.ts";
 import { instantRequest } from "../../src/learn/tab/instant-request.ts";
 
@@ -33,7 +34,11 @@ export class SimulatedConsole {
     feed.startRecording();
     this.feed = feed;
     const history = new ProcessHistory(target);
-    addRoutes(this.app, { target, feed, registry: null, connect: null, history, recorder: this.recorder });
+    addRoutes(
+      this.app,
+      { target, feed, registry: null, connect: null, history, recorder: this.recorder },
+      courseRoutes(null),
+    );
   }
 
   /** With `watchesAll`, the feed works as in a browser tab, and otherwise as in the console's server. */

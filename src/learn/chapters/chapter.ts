@@ -310,6 +310,8 @@ export class ChapterRun {
   isResultRead = false;
   /** The topic to which the chapter can copy its message; null if there is none. */
   readonly copy: TopicCopy | null;
+  /** Whether this page has made a move. Otherwise it only replays a link. */
+  isPlayedHere = false;
   /** Completed moves, in order. */
   readonly completedMoves: Move[] = [];
   /** The moves that have begun, each with the events up to the next move. */

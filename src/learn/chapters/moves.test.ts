@@ -16,6 +16,7 @@ test("a rejected disk wipe is reported, even in a move that is meant to lose a m
       if ((body as { verb?: string }).verb === "wipe") throw failure;
     },
     waitUntil: async () => undefined,
+    isSimulated: false,
     nameRun: () => "run",
     messageAt: () => null,
   });
@@ -36,6 +37,7 @@ test("a move sends only once its restarted broker is in the ISR, and not at all 
           run.apply({ seq: 1, tNs: 0, broker: 1, kind: "isr", isr: [1, 2, 3] });
           if (holds()) order.push("in sync");
         },
+        isSimulated: false,
         nameRun: () => "run",
         messageAt: () => null,
       });

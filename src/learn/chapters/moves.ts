@@ -7,6 +7,8 @@ export interface ConsoleRequest {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
+export const CUT_AND_SEND_PATH = "/api/experiment/cut-and-send";
+
 /** The partition of all actions that name no other. */
 const partition = 0;
 /** Consumer group of the page's own consumer. */
@@ -77,6 +79,8 @@ export function requestFor(
 
 /** The functions that a chapter needs from its host, such as the page. */
 export interface ChapterHost {
+  /** Whether the brokers' time stands still between two commands. */
+  readonly isSimulated: boolean;
   command(path: string, body: unknown): Promise<unknown>;
   /** Resolves once `holds` returns true. `holds` is called after each event. */
   waitUntil(holds: () => boolean): Promise<void>;
@@ -105,7 +109,13 @@ const MAX_READ_ATTEMPTS = 5;
 export async function makeMove(run: ChapterRun, move: Move, host: ChapterHost): Promise<unknown> {
   run.begin(move);
   const expectsFailure = move.expect.some(({ kind, failed }) => kind === "refused" || failed === true);
-  for (const action of move.do) {
+  // A leader acknowledges for about a second after it is cut off, which two requests to real brokers may miss.
+  let pendingCut: ConsoleRequest | null = null;
+  for (const [index, action] of move.do.entries()) {
+    if (action.do === "cut" && move.do[index + 1]?.do === "send" && !host.isSimulated) {
+      pendingCut = requestFor(action, run);
+      continue;
+    }
     if (action.do === "await") {
       await host.waitUntil(() => run.metCount >= action.count);
       continue;
@@ -113,7 +123,10 @@ export async function makeMove(run: ChapterRun, move: Move, host: ChapterHost): 
     const kind = WAITS_FOR[action.do];
     if (kind !== undefined) await host.waitUntil(() => run.isReadyFor(kind));
     if (run.isAborted) break;
-    const { path, body } = requestFor(action, run);
+    const own = requestFor(action, run);
+    const { path, body } =
+      pendingCut === null ? own : { path: CUT_AND_SEND_PATH, body: { ...own.body, broker: pendingCut.body.broker } };
+    pendingCut = null;
     const execute = (): Promise<unknown> => host.command(path, { ...runFields(action, host), ...body });
     if (action.do === "send" && action.isAsync === true) {
       // Ignore the response, because an event reports whether the message was acknowledged.

@@ -1,4 +1,5 @@
-import type { ConsoleEvent, PartitionView } from "../../console/event.ts";
+import type { ConsoleEvent, StoryBase } from "../../console/event.ts";
+import { Reads } from "./reads.ts";
 
 /** An acknowledgement of one or more messages. */
 export interface Acknowledgement {
@@ -18,6 +19,17 @@ export interface Election {
   readonly ms: number | null;
 }
 
+/** The end or pause of a broker's process. */
+export interface BrokerFailure {
+  readonly broker: number;
+  readonly state: string;
+  readonly wasLeader: boolean;
+  readonly tNs: number;
+}
+
+/** Maximum time between a leader's death and the election that it causes, in ns. Either may be reported first. */
+const MAX_FAILOVER_NS = 15e9;
+
 /**
  * Counts the messages that all programs have written to and read from the first partition of a
  * topic, based on the brokers' events.
@@ -25,12 +37,10 @@ export interface Election {
 export class Account {
   readonly acknowledgements: Acknowledgement[] = [];
   readonly elections: Election[] = [];
-  /** Committed offset of each consumer group. */
-  readonly committedOffsets = new Map<string, number>();
+  readonly failures: BrokerFailure[] = [];
+  reads = new Reads();
   /** Values of the messages from the console's own producer whose last attempt was not acknowledged. */
   failedValues: string[] = [];
-  /** Last broker whose process ended or was paused; null if there is none. */
-  death: { readonly broker: number; readonly wasLeader: boolean } | null = null;
   /** Number of messages stored with acks=0, which brokers never acknowledge. */
   storedWithoutAcks = 0;
   /** Log start offset. */
@@ -48,9 +58,11 @@ export class Account {
   private pendingWithoutAcks = 0;
   private readonly records = new Map<number, number>();
   private readonly values = new Map<string, string>();
-  private readonly readRanges: { from: number; to: number }[] = [];
+  private readonly isSupervised: boolean;
 
-  constructor(topic: string, view: PartitionView | null) {
+  constructor(topic: string, base: Pick<StoryBase, "view" | "processes"> | null) {
+    const view = base?.view;
+    this.isSupervised = base?.processes.length !== 0;
     this.topic = topic;
     this.leader = view?.leader ?? -1;
     this.start = Math.max(0, view?.start ?? 0);
@@ -62,7 +74,8 @@ export class Account {
    * Discards the data collected about producers and consumers, but keeps the state of the topic.
    */
   clearPrograms(): void {
-    for (const list of [this.acknowledgements, this.elections, this.failedValues, this.readRanges]) list.length = 0;
+    for (const list of [this.acknowledgements, this.elections, this.failedValues, this.failures]) list.length = 0;
+    this.reads = new Reads();
     this.storedWithoutAcks = 0;
   }
 
@@ -105,7 +118,7 @@ export class Account {
       }
       case "process":
         if (detail.state === "running") break;
-        this.death = { broker, wasLeader: broker === this.leader };
+        this.failures.push({ broker, state: String(detail.state), wasLeader: broker === this.leader, tNs });
         if (broker === this.leader) this.downNs ??= tNs;
         break;
       case "topic":
@@ -118,49 +131,39 @@ export class Account {
       case "leader":
         this.onLeader(event.leader ?? -1, tNs);
         break;
-      case "fetched":
-        if (event.peer === undefined) this.readRanges.push({ from: offset, to: Number(detail.to ?? offset) });
-        break;
-      case "offset-committed":
-        this.committedOffsets.set(String(detail.group), offset);
-        break;
       default:
+        this.reads.apply(event);
     }
   }
 
-  /** Number of acknowledged messages. A message that was acknowledged twice counts once. */
+  /** Number of messages that were acknowledged with acks=all. One that was acknowledged twice counts once. */
   get acknowledgedCount(): number {
     const offsets = new Set<number>();
-    for (const { offset, records } of this.acknowledgements)
-      for (let at = 0; at < records; at++) offsets.add(offset + at);
+    for (const { offset, records, acks } of this.acknowledgements)
+      for (let at = 0; at < records && acks === -1; at++) offsets.add(offset + at);
     return offsets.size;
   }
 
-  /** First election with acknowledgements both before and after it; null if there is none. */
-  get survivedElection(): Election | null {
-    const { acknowledgements } = this;
-    return (
-      this.elections.find(
-        ({ tNs }) => acknowledgements.some((yes) => yes.tNs < tNs) && acknowledgements.some((yes) => yes.tNs > tNs),
-      ) ?? null
+  /** The elections whose previous leader was killed. Where no supervisor reports that, all elections count. */
+  get failovers(): Election[] {
+    const kills = this.failures.filter(({ state }) => state === "killed" || state === "died");
+    return this.elections.filter(
+      ({ previousLeader, tNs }) =>
+        !this.isSupervised ||
+        kills.some((kill) => kill.broker === previousLeader && Math.abs(kill.tNs - tNs) < MAX_FAILOVER_NS),
     );
   }
 
-  /** Number of messages in the log that at least one consumer has read. */
-  get readCount(): number {
-    let count = 0;
-    let at = this.start;
-    for (const { from, to } of this.readRanges.toSorted((a, b) => a.from - b.from)) {
-      count += Math.max(0, to - Math.max(at, from));
-      at = Math.max(at, to);
-    }
-    return count;
+  /** First failover with acknowledgements for acks=all both before and after it; null if there is none. */
+  get survivedElection(): Election | null {
+    const times = this.acknowledgements.filter(({ acks }) => acks === -1).map(({ tNs }) => tNs);
+    return this.failovers.find(({ tNs }) => times.some((at) => at < tNs) && times.some((at) => at > tNs)) ?? null;
   }
 
   /** Drops all data, because the topic was deleted or recreated. */
   private clear(): void {
     this.clearPrograms();
-    for (const map of [this.committedOffsets, this.records]) map.clear();
+    this.records.clear();
     this.start = 0;
     this.end = 0;
     this.replicas = 0;

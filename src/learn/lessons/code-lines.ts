@@ -56,6 +56,14 @@ export function errorText(message: string, line: string): string {
   return text;
 }
 
+/** Says why a consumer that begins at `offset` skips messages; "" if it skips none. */
+export function describeSkipped(offset: number, start: number, group: string, isCommitted: boolean): string {
+  if (offset <= start) return "";
+  return isCommitted
+    ? `The group “${group}” continues at its committed offset, ${offset}. To read from the beginning, use another groupId.`
+    : "This consumer begins at the end, and waits for new messages. To read the earlier ones, subscribe with fromBeginning: true.";
+}
+
 /**
  * Returns the lines that define the names in `producer.send(topic, message)`, as far as the code uses them without
  * declaring them. With these, that line runs by itself.

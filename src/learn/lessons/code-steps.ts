@@ -1,29 +1,5 @@
 import type { Step } from "../chapters/step.ts";
-import type { Account } from "./account.ts";
-
-/** The result of checking whether the learner has completed a step. */
-export interface StepResult {
-  readonly isDone: boolean;
-  /** Explanation of the result; "" if nothing has happened yet. */
-  readonly says: string;
-}
-
-export const notYet = (says: string): StepResult => ({ isDone: false, says });
-export const done = (says: string): StepResult => ({ isDone: true, says });
-
-/** A step that the learner completes with a program. */
-export interface ProgramStep extends Step {
-  /** Code that the editor shows when the step begins; omitted if the previous code stays. */
-  readonly code?: string;
-  /** Text below the editor; omitted if there is none. */
-  readonly note?: string;
-  /** Code that the step offers to insert. */
-  readonly offered?: { readonly label: string; readonly code: string };
-  /** Returns this step's shell commands for the cluster's machine. `holdfast` runs the program. */
-  commands?(holdfast: string, leader: number): readonly string[];
-  /** Checks whether the step is complete. */
-  check(account: Account): StepResult;
-}
+import { checkAllRead, done, missedKillHint, notYet, type ProgramStep } from "./checks.ts";
 
 export const TOPIC = "mine";
 const MESSAGE_COUNT = 20;
@@ -67,13 +43,12 @@ export const CODE_STEPS: readonly ProgramStep[] = [
     text: `It sends the message “hello” to the topic “${TOPIC}”. A topic is a named list of messages. The setting acks: -1 means “all”. So the leader acknowledges (confirms) the message once all in-sync replicas have it.`,
     note: `You can also replace the code with one line: producer.send(topic, message). This page has already set its two variables: topic = "${TOPIC}" and message = "hello".`,
     code: SEND,
-    check({ acknowledgements }) {
+    check({ acknowledgements, storedWithoutAcks }) {
       const yes = acknowledgements.findLast(({ acks }) => acks === -1);
       if (yes !== undefined)
         return done(`Broker ${yes.broker} acknowledged it. Its offset, or position in the topic, is ${yes.offset}.`);
-      return notYet(
-        acknowledgements.length === 0 ? "" : "This step needs acks: -1. Change it back, and run the code again.",
-      );
+      const hasSent = acknowledgements.length + storedWithoutAcks > 0;
+      return notYet(hasSent ? "This step needs acks: -1. Change it back, and run the code again." : "");
     },
   },
   {
@@ -88,16 +63,18 @@ export const CODE_STEPS: readonly ProgramStep[] = [
     heading: `Send ${MESSAGE_COUNT} messages, and kill the leader meanwhile.`,
     text: "Change acks back to -1, and put “send” in a loop with a short pause. While it runs, press “Kill” next to the leader below.",
     offered: { label: "Write the loop for me", code: SEND_MANY },
-    check({ acknowledgements, acknowledgedCount, storedWithoutAcks, survivedElection, failedValues }) {
+    check(account) {
+      const { acknowledgements, acknowledgedCount, storedWithoutAcks, survivedElection, failedValues } = account;
       const lastAcks = acknowledgements.at(-1)?.acks ?? (storedWithoutAcks > 0 ? 0 : -1);
       if (lastAcks !== -1) return notYet(`Your code uses acks: ${lastAcks}. Change it back to -1, and run it again.`);
       if (failedValues.length > 0) return notYet(`Not acknowledged: “${failedValues[0]}”. Send it again.`);
       if (acknowledgedCount === 0) return notYet("");
       if (acknowledgedCount < MESSAGE_COUNT)
-        return notYet(`${acknowledgedCount} of ${MESSAGE_COUNT} messages are acknowledged.`);
+        return notYet(`${acknowledgedCount} of ${MESSAGE_COUNT} messages are acknowledged with acks: -1.`);
       if (survivedElection === null)
         return notYet(
-          "All are acknowledged, but the leader was not killed in between. Run the code again, and kill the leader while it runs.",
+          missedKillHint(account) ||
+            "All are acknowledged, but the leader was not killed in between. Run the code again, and kill the leader while it runs.",
         );
       return done(
         `${acknowledgedCount} messages, all acknowledged. Broker ${survivedElection.leader} became the leader in between.`,
@@ -108,12 +85,8 @@ export const CODE_STEPS: readonly ProgramStep[] = [
     heading: "Read your messages.",
     text: "A consumer is a program that reads messages. Press “Show consumer code” to put one in the editor, and run it.",
     offered: { label: "Show consumer code", code: READ },
-    check({ start, end, readCount: read }) {
-      const all = end - start;
-      if (read === 0) return notYet("");
-      if (read < all) return notYet(`${read} of ${all} messages were read. Are you reading from the beginning?`);
-      return done(`All ${all} messages are there, including those from the first two steps.`);
-    },
+    check: (account) =>
+      checkAllRead(account, (all) => `All ${all} messages are there, including those from the first two steps.`),
   },
 ];
 

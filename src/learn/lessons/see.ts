@@ -1,6 +1,6 @@
 import type { Fate, Mark, Setup, Way } from "../../console/moments.ts";
 import type { Step } from "../chapters/step.ts";
-import { done, notYet, type StepResult } from "./code-steps.ts";
+import { done, notYet, type StepResult } from "./checks.ts";
 
 /**
  * A step of the lesson about killing the leader. In its texts, {leader} is replaced with the id of

@@ -7,7 +7,7 @@ import { CARDS } from "./cards.ts";
 import { CODE_ENDING, CODE_STEPS } from "./code-steps.ts";
 import { CHOICES, COST_STEPS } from "./cost-steps.ts";
 import { INSIDE_STEPS, STOPS_QUESTION } from "./inside.ts";
-import { proofSteps } from "./proof-steps.ts";
+import { PROOF_STEPS } from "./proof-steps.ts";
 import { PHASE_TEXTS } from "./protocols.ts";
 
 const MAX_SENTENCE = 16;
@@ -16,14 +16,9 @@ const MAX_STEP = 40;
 /** Groups of texts that a learner reads at the same time. */
 const STEPS: readonly (readonly string[])[] = [
   ...CARDS.map(({ question, answer }) => [question, answer]),
-  ...[
-    ...CODE_STEPS,
-    CODE_ENDING,
-    ...proofSteps(true),
-    ...COST_STEPS,
-    ...INSIDE_STEPS,
-    ...Object.values(PHASE_TEXTS),
-  ].map(({ heading = "", text = "", ask = "" }) => [heading, text, ask]),
+  ...[...CODE_STEPS, CODE_ENDING, ...PROOF_STEPS, ...COST_STEPS, ...INSIDE_STEPS, ...Object.values(PHASE_TEXTS)].map(
+    ({ heading = "", text = "", ask = "" }) => [heading, text, ask],
+  ),
   ...[...COST_STEPS, ...CHOICES].flatMap(({ ask, answers }) => answers.map(({ reply }) => [ask, reply])),
   ...Object.values(ELEMENT_HINTS).map((what) => [what]),
   ...(["send", "read", "skip", "retry"] as const).map((each) => [hintForAction({ do: each, label: "" })]),

@@ -100,14 +100,9 @@ function addStoryRoutes(app: Hono, subject: CourseCluster, team: GroupMembers): 
     await ensureTopic(target, String(topic), Number(replicas));
     return context.json({ topic });
   });
-  app.post("/api/run", async (context) => {
-    const body = await context.req.json<RunRequest>();
-    if (typeof body.value !== "string" || typeof body.topic !== "string")
-      throw new Failure("The topic and the message must be strings.");
-    return context.json(
-      await runProducer(target, feed, { ...body, acks: body.acks === 0 || body.acks === 1 ? body.acks : -1 }),
-    );
-  });
+  app.post("/api/run", async (context) =>
+    context.json(await runProducer(target, feed, parseRun(await context.req.json<RunRequest>()))),
+  );
   app.post("/api/read", async (context) =>
     context.json(await runReader(target, feed, await context.req.json<ReadRequest>())),
   );
@@ -135,6 +130,17 @@ function addStoryRoutes(app: Hono, subject: CourseCluster, team: GroupMembers): 
   app.post("/api/read-each", async (context) =>
     context.json(await readFromEach(target, feed, await context.req.json<ReadRequest>())),
   );
+}
+
+function parseRun(body: RunRequest): RunRequest {
+  if (typeof body.value !== "string" || typeof body.topic !== "string")
+    throw new Failure("The topic and the message must be strings.");
+  return { ...body, acks: body.acks === 0 || body.acks === 1 ? body.acks : -1 };
+}
+
+interface FaultRequest extends LessonField {
+  readonly verb: string;
+  readonly broker: number | null;
 }
 
 interface LessonField {
@@ -181,8 +187,7 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, tea
     lastWork = done;
     return done;
   };
-  app.post("/api/fault", async (context) => {
-    const body = await context.req.json<{ verb: string; broker: number | null } & LessonField>();
+  const inject = async (body: FaultRequest): Promise<object> => {
     const { verb, broker } = body;
     const lesson = parseLessonId(body);
     const local = breakableCluster(target);
@@ -201,7 +206,12 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, tea
       ? executeCommand(local, request)
       : runInTurn(() => lessons.inject(lesson, local, request)));
     for (const id of broker === null ? target.localIds : [broker]) feed.add({ broker: id, kind: "fault", cause: verb });
-    return context.json({ processes });
+    return { processes };
+  };
+  app.post("/api/fault", async (context) => context.json(await inject(await context.req.json<FaultRequest>())));
+  app.post("/api/experiment/cut-and-send", async (context) => {
+    const body = await context.req.json<RunRequest & FaultRequest>();
+    return context.json(await runProducer(target, feed, parseRun(body), () => inject({ ...body, verb: "partition" })));
   });
   app.post("/api/experiment/stale", async (context) => {
     const prepared = { topic: STALE_TOPIC.topic, replicas: await prepareChapterTopic(target, STALE_TOPIC) };

@@ -96,9 +96,15 @@ export function announceRun(
 /**
  * Sends one record like a normal producer, which retries if the leader changes. Returns the
  * record's offset (null with acks=0) and leader, the number of attempts, the duration and the CRC.
- * Throws a `Failure` if the record was not acknowledged.
+ * Throws a `Failure` if the record was not acknowledged. `cutOff` is called when the producer is
+ * ready to send to the leader, which then gets the only attempt.
  */
-export async function runProducer(target: Target, feed: ConsoleFeed, request: RunRequest): Promise<object> {
+export async function runProducer(
+  target: Target,
+  feed: ConsoleFeed,
+  request: RunRequest,
+  cutOff?: () => Promise<unknown>,
+): Promise<object> {
   const { run, topic, partition, acks } = request;
   const ports = await target.recordPorts();
   const encoder = new TextEncoder();
@@ -128,11 +134,14 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
         let problem = "";
         let attempts = 0;
         let firstRejectedMs = 0;
+        let isCutOff = false;
         for (
           let deadline = target.runtime.wallMs() + DELIVERY_TIMEOUT_MS;
           target.runtime.wallMs() < deadline;
           await target.runtime.pause(RETRY_PAUSE_MS)
         ) {
+          if (isCutOff)
+            return { problem: "the leader noticed that it was cut off before the message arrived", attempts };
           try {
             const { topics } = await admin.metadata([topic]);
             const leader = topics[0].partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1;
@@ -142,6 +151,10 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
             }
             attempts++;
             const connection = await admin.broker(leader);
+            if (cutOff !== undefined) {
+              await cutOff();
+              isCutOff = true;
+            }
             if (acks === 0) {
               await produceUnacknowledged(connection, { topic, partition }, batch);
               return { offset: -1, leader, attempts };

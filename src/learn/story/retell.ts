@@ -13,12 +13,3 @@ export function retell(live: Story, { subject }: Play, events: readonly ConsoleE
   for (const event of events) if (event.seq <= live.seq) story.apply(event);
   return story;
 }
-
-/** Says which broker failed, and what that meant for the partition's leader. */
-export function describeFailure({ fault, leader, outageText }: Story): string {
-  if (fault === null) return "If one fails, another in-sync replica takes over.";
-  const now = `Now ${leader < 0 ? "there is no leader" : `broker ${leader} is the leader`}.`;
-  if (fault.isEarlier) return `Broker ${fault.broker} was already down when this message was sent. ${now}`;
-  const role = fault.broker === fault.leaderBefore ? "the leader" : "a follower";
-  return `Broker ${fault.broker}, ${role}, failed. ${now} Time without a leader: ${outageText}.`;
-}

@@ -20,6 +20,7 @@ import { lessonTopicName, movesOf } from "../../chapters/chapter";
 import { findChapter, isPlayable } from "../../chapters/chapters";
 import { OPENING } from "../../chapters/path";
 import { retell } from "../../story/retell";
+import { summarize } from "../../story/summary";
 import type { PageAction } from "../../story/telling";
 import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "../engine/actions";
 import {
@@ -34,6 +35,7 @@ import { rememberKilled, useCleanStart } from "../engine/clean-start";
 import { markSceneSeen } from "../engine/seen";
 import { type PartitionLocation, StoryStore } from "../engine/store";
 import { TEXT_FIELDS } from "../parts/prediction";
+import { dropRepeatedClick } from "../parts/single-click";
 import { NotOpened } from "../parts/step";
 import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
@@ -107,7 +109,8 @@ function StoryPage() {
   useEffect(() => () => store.close(), [store]);
   const isStory = chapter === null && panel !== "lab" && !needsLab(search);
   const isRestarting = useCleanStart(store, isStory);
-  const isPlayed = store.chapter?.chapter === chapter && store.chapter?.step === null;
+  const run = store.chapter;
+  const isPlayed = run?.chapter === chapter && run.step === null && run.isPlayedHere && run.whatIf === null;
   useEffect(() => {
     if (isPlayed && chapter !== null) markSceneSeen(chapter.id);
   }, [isPlayed, chapter]);
@@ -160,9 +163,16 @@ function StoryPage() {
     [store, value, sending],
   );
 
+  /** The faults that have had no response yet. A different one need not wait for them. */
+  const pendingFaults = useRef(new Set<string>());
   const breakBroker = useCallback(
-    (verb: string, broker: number | null) =>
-      runAndReport(injectFault(store, verb, broker), broker === null ? "all" : "fault"),
+    async (verb: string, broker: number | null) => {
+      const name = `${verb} ${broker}`;
+      if (pendingFaults.current.has(name)) return;
+      pendingFaults.current.add(name);
+      await runAndReport(injectFault(store, verb, broker), broker === null ? "all" : "fault");
+      pendingFaults.current.delete(name);
+    },
     [store, runAndReport],
   );
 
@@ -219,6 +229,7 @@ function StoryPage() {
       if (event.ctrlKey || event.metaKey || event.altKey || at.matches(TEXT_FIELDS)) return;
       if (document.querySelector("dialog[open]") !== null) return;
       const { key } = event;
+      if (event.repeat && key !== "[" && key !== "]") return;
       if (key === "w") openPanel(panel === null || panel === "lab" ? "steps" : null);
       else if (key === "e") openPanel(panel === "lab" ? null : "lab");
       else if (key === "l") void navigate({ to: "/learn" });
@@ -246,14 +257,23 @@ function StoryPage() {
   const told =
     story === null || panel !== null || store.chapter !== null ? null : retell(story, store.play, store.events);
   // Until the chapter has its topic, the stage's button would act on the previous topic.
-  const isOpening = chapter !== null && store.chapter === null && store.topic !== lessonTopicName(chapter.id);
+  const isOpening =
+    chapter !== null &&
+    (run === null ? store.topic !== lessonTopicName(chapter.id) : (run.whatIf?.home ?? run).chapter !== chapter);
   return (
-    <div className="first" data-feed={store.feed}>
+    <div className="first" onClickCapture={dropRepeatedClick} data-feed={store.feed}>
       {tools(store)}
       {store.feed === "lost" ? (
         <div className="note is-red" role="alert">
           <strong>The event feed is down.</strong> This page shows nothing new until the feed is back. It reconnects
           automatically.{store.problem instanceof Error ? ` ${store.problem.message}` : ""}
+        </div>
+      ) : null}
+      {base?.readOnly === true ? (
+        <div className="note is-amber">
+          <strong>This console is read-only,</strong> so it cannot send messages or break brokers. It shows what
+          somebody does on the cluster's own console.{" "}
+          <a href={`/tab/#/${chapter === null ? "" : `?chapter=${chapter.id}`}`}>Play with simulated brokers</a>
         </div>
       ) : null}
       {named !== null && chapter === null ? (
@@ -324,7 +344,7 @@ function StoryPage() {
           busy={sending ? "send" : isReading ? "read" : null}
           problem={Object.values(errors).map(describeError).join(" ")}
           board={<LiveBoard story={told} />}
-          recap={told === null ? null : <Recap story={told} base={base} />}
+          recap={told === null ? null : <Recap summary={summarize(told)} base={base} isKept={store.hasRead} />}
           onAction={(next) => void act(next)}
         />
       )}

@@ -1,6 +1,7 @@
 import { type MouseEvent, useEffect, useRef } from "react";
 import { withQueryClient } from "../../../console/web/operations";
-import { loadBoard } from "../engine/saved-board";
+import { summarize } from "../../story/summary";
+import { loadSummary } from "../engine/saved-summary";
 import { ChapterSteps } from "./chapter-steps";
 import type { Controls } from "./controls";
 import { JourneyView } from "./journey-view";
@@ -9,6 +10,7 @@ import { KeyMoments, Sample, Snapshot, Transcript } from "./learn";
 import { type Panel, TABS } from "./panels";
 import { ProcessTable, StatusTracker } from "./process-table";
 import { Quiz, Score } from "./quiz";
+import { Recap } from "./recap";
 import { Stepper } from "./stepper";
 
 interface DetailProps extends Controls {
@@ -26,8 +28,8 @@ function DetailPanel(props: DetailProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   const { story, base, chapter } = store;
   const isLoaded = story !== null && base !== null;
-  const saved = chapter === null && story?.run === null ? loadBoard() : null;
   const isLab = panel === "lab";
+  const saved = chapter === null && !isLab && store.play.last === null ? loadSummary() : null;
   // The list of a chapter's moves announces its events itself.
   const last = panel === "steps" && chapter !== null ? "" : (story?.transcript.at(-1)?.text ?? "");
   // Move the focus to the heading, so that keyboard users start at the top of the panel.
@@ -41,7 +43,8 @@ function DetailPanel(props: DetailProps) {
   }, [isLoaded, part, panel]);
   const follow = (event: MouseEvent): void => {
     const href = (event.target as Element).closest("a")?.getAttribute("href") ?? "";
-    if (!/^#[^/]/.test(href)) return;
+    // A recap follows its own links.
+    if (!/^#[^/]/.test(href) || saved !== null) return;
     event.preventDefault();
     event.stopPropagation();
     onPart(href.slice(1));
@@ -59,7 +62,7 @@ function DetailPanel(props: DetailProps) {
               : chapter !== null
                 ? `Your moves in “${chapter.chapter.title}”, and the events that each one caused.`
                 : saved !== null
-                  ? "The path and the five steps of the message from your last story."
+                  ? "The message from your last story, with its table and quiz."
                   : story?.run == null
                     ? "Nothing has been sent yet. Send a message to fill in the steps."
                     : "Your message's path and its five steps, as the brokers reported them."}
@@ -69,7 +72,7 @@ function DetailPanel(props: DetailProps) {
           Back to the {chapter === null ? "story" : "chapter"}
         </button>
       </header>
-      {isLab || chapter?.chapter.picture !== undefined ? null : (
+      {isLab || saved !== null || chapter?.chapter.picture !== undefined ? null : (
         <fieldset className="tabs">
           <legend className="visually-hidden">Show</legend>
           {TABS.map(({ id, name }) => (
@@ -80,30 +83,32 @@ function DetailPanel(props: DetailProps) {
         </fieldset>
       )}
       {isLab ? <Lab {...props} highlighted={linkedRow(part)} /> : null}
-      {!isLoaded || isLab ? null : panel === "steps" && chapter !== null ? (
+      {!isLoaded || isLab ? null : saved !== null ? (
+        <Recap summary={{ ...saved, topic: saved.topic || story.topic }} base={base} isKept={false} />
+      ) : panel === "steps" && chapter !== null ? (
         <ChapterSteps run={chapter} story={story} />
       ) : panel === "steps" ? (
         <>
-          <Stepper story={saved ?? story} />
-          <ProcessTable story={saved ?? story} highlighted={linkedRow(part)} />
+          <Stepper story={story} />
+          <ProcessTable story={story} highlighted={linkedRow(part)} />
           <div className="pair">
-            <StatusTracker story={saved ?? story} />
-            <Sample story={story} />
+            <StatusTracker story={story} />
+            <Sample story={summarize(story)} />
           </div>
         </>
       ) : panel === "evidence" ? (
         <>
           <JourneyView story={story} base={base} />
-          <Transcript story={story} highlighted={part} />
+          <Transcript story={summarize(story)} highlighted={part} />
         </>
       ) : (
         <div className="pair">
-          <Quiz story={saved ?? story}>
+          <Quiz story={story}>
             <Score {...props} />
           </Quiz>
           <div>
-            <KeyMoments story={story} base={base} />
-            <Snapshot story={saved ?? story} />
+            <KeyMoments story={summarize(story)} base={base} />
+            <Snapshot story={summarize(story)} />
           </div>
         </div>
       )}

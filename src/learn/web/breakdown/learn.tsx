@@ -2,13 +2,12 @@ import type { StoryBase } from "../../../console/event";
 import { useMedia } from "../../../console/web/ui/media";
 import { Copy, Scroller } from "../../../console/web/ui/parts";
 import { listIds } from "../../story/parts";
-import { describeFailure } from "../../story/retell";
-import type { Story } from "../../story/story";
+import type { Summary } from "../../story/summary";
 import { SendLine } from "../parts/send-line";
 import { Card } from "./card";
 
 interface LearnProps {
-  readonly story: Story;
+  readonly story: Summary;
 }
 
 function RowLink({ step }: { step: number }) {
@@ -34,11 +33,7 @@ export function Sample({ story }: LearnProps) {
       </pre>
       <ol className="comments">
         <li>{run?.offset == null ? "The leader appends it." : `The leader appended it at offset ${run.offset}.`}</li>
-        <li>
-          {holders.length < 2
-            ? "The followers fetch it and store it."
-            : `Brokers ${listIds(holders.map(({ id }) => id))} store it.`}
-        </li>
+        <li>{holders.length < 2 ? "The followers fetch it and store it." : `Brokers ${listIds(holders)} store it.`}</li>
         <li>{row.light === "lit" ? `A consumer read it from ${from}.` : "A consumer reads it from the leader."}</li>
       </ol>
     </Card>
@@ -52,9 +47,8 @@ export function KeyMoments({
   hasLab = true,
 }: LearnProps & { readonly base: StoryBase; readonly hasLab?: boolean }) {
   const isNarrow = useMedia("(max-width: 640px)");
-  const { run } = story;
+  const { run, holders, failure } = story;
   const where = run === null || run.offset === null ? null : `offset ${run.offset} of the topic “${story.topic}”`;
-  const holders = story.holders.map((lane) => lane.id);
   const min = base.view?.minInsync ?? -1;
   return (
     <Card title="Key moments">
@@ -91,7 +85,7 @@ export function KeyMoments({
           {base.view === null
             ? "Each replica is a complete copy of the partition's log."
             : `This partition has ${base.view.replicas.length} replicas, on brokers ${listIds(base.view.replicas)}. With the safest setting, acks=all, the leader acknowledges a message only after every in-sync replica has it. ${min > 1 ? `If fewer than ${min} replicas are in sync, it rejects the message.` : ""}`}{" "}
-          {describeFailure(story)} See <RowLink step={2} />.
+          {failure || "If one fails, another in-sync replica takes over."} See <RowLink step={2} />.
         </p>
       </details>
     </Card>
@@ -99,7 +93,7 @@ export function KeyMoments({
 }
 
 /** Sums the story up. Next to the quiz, links to the steps would give an answer away. */
-export function Snapshot({ story, hasLinks = true }: { story: Pick<Story, "rows">; hasLinks?: boolean }) {
+export function Snapshot({ story, hasLinks = true }: { story: Summary; hasLinks?: boolean }) {
   const proof = (step: number) =>
     hasLinks && (
       <>
@@ -122,7 +116,7 @@ export function Snapshot({ story, hasLinks = true }: { story: Pick<Story, "rows"
 
 /** Renders a transcript that describes each event in a sentence. */
 export function Transcript({ story, highlighted }: LearnProps & { readonly highlighted: string | null }) {
-  const lines = story.transcript.slice(-MAX_LINES);
+  const lines = story.transcript;
   return (
     <section className="card transcript" aria-label="Full transcript">
       <header>
@@ -139,8 +133,6 @@ export function Transcript({ story, highlighted }: LearnProps & { readonly highl
   );
 }
 
-const MAX_LINES = 300;
-
 interface TranscriptLinesProps extends LearnProps {
   readonly highlighted: string | null;
   /** Whether the lines show the numbers by which other parts of the page link to events. Otherwise they count from 1. */
@@ -148,7 +140,7 @@ interface TranscriptLinesProps extends LearnProps {
 }
 
 export function TranscriptLines({ story, highlighted, hasEventNumbers = false }: TranscriptLinesProps) {
-  const lines = story.transcript.slice(-MAX_LINES);
+  const lines = story.transcript;
   if (lines.length === 0) return <p className="muted small">The events of your message will appear here.</p>;
   return (
     <Scroller className="transcript-text" label="Sentences of the transcript">

@@ -1,13 +1,11 @@
-import { Board } from "../../story/board";
-import { type BoardView, withoutEvents } from "../engine/saved-board";
+import { type BoardView, EMPTY_SUMMARY } from "../../story/summary";
+import { withoutEvents } from "../engine/saved-summary";
 import { StepsTable } from "./process-table";
 import { Stations } from "./stepper";
 
-const EMPTY_BOARD = new Board();
-
 /** Shows the flow and the process table below the picture, while the story fills them in. */
 export function LiveBoard({ story }: { story: BoardView | null }) {
-  const board = withoutEvents(story ?? EMPTY_BOARD);
+  const board = withoutEvents(story ?? EMPTY_SUMMARY);
   return (
     <div className="live-board">
       <section aria-label="Process flow" className="live-flow">

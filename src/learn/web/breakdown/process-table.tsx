@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { Scroller } from "../../../console/web/ui/parts";
 import type { Row } from "../../story/parts";
-import type { BoardView } from "../engine/saved-board";
+import type { BoardView } from "../../story/summary";
 import { Card } from "./card";
 
 export function ProcessTable({ story, highlighted }: { story: BoardView; highlighted: number | null }) {

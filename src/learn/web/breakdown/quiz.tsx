@@ -1,7 +1,9 @@
 import { type ReactNode, useState } from "react";
 import { loadPreference, savePreference } from "../../../console/web/ui/keep";
+import { FIRST_SCENE } from "../../chapters/path";
 import { choices, grade, type Question } from "../../chapters/step";
-import type { BoardView } from "../engine/saved-board";
+import type { BoardView } from "../../story/summary";
+import { storeFirstAnswer } from "../engine/stored-guesses";
 import { QuestionPrompt } from "../parts/ask";
 import { Card } from "./card";
 import type { LoadedControls } from "./controls";
@@ -81,9 +83,10 @@ function SavedQuestion({ number, question }: { number: number; question: QuizQue
       <QuestionPrompt
         question={question}
         guess={guess}
-        onGuess={({ say }) => {
-          setSaid(say);
-          savePreference(name, say);
+        onGuess={(answer) => {
+          setSaid(answer.say);
+          savePreference(name, answer.say);
+          storeFirstAnswer({ chapter: FIRST_SCENE, step: number, ask: question.ask }, answer, question.answers);
         }}
         reply={
           guess && (

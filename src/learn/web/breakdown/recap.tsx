@@ -1,8 +1,8 @@
 import { type MouseEvent, useEffect, useState } from "react";
 import type { StoryBase } from "../../../console/event";
 import { useMedia } from "../../../console/web/ui/media";
-import type { Story } from "../../story/story";
-import { saveBoard, withoutEvents } from "../engine/saved-board";
+import type { Summary } from "../../story/summary";
+import { saveSummary, withoutEvents } from "../engine/saved-summary";
 import { Folded } from "../parts/folded";
 import { FoldsCards } from "./card";
 import { KeyMoments, Sample, Snapshot, TranscriptLines } from "./learn";
@@ -10,12 +10,21 @@ import { ProcessTable, StatusTracker } from "./process-table";
 import { Quiz } from "./quiz";
 import { Stepper } from "./stepper";
 
-/** Ends the first story with the learner's own run, and keeps that for later visits. */
-export function Recap({ story, base }: { story: Story; base: StoryBase }) {
+interface RecapProps {
+  readonly summary: Summary;
+  readonly base: StoryBase;
+  /** Whether the browser keeps it for later visits. */
+  readonly isKept: boolean;
+}
+
+/** Ends the first story with the learner's own run. */
+export function Recap({ summary: story, base, isKept }: RecapProps) {
   const board = withoutEvents(story);
   const [row, setRow] = useState<number | null>(null);
   const isNarrow = useMedia("(max-width: 900px)");
-  useEffect(() => saveBoard(board));
+  useEffect(() => {
+    if (isKept) saveSummary(story);
+  });
   const follow = (event: MouseEvent): void => {
     const [, step] = /^#row-(\d)$/.exec((event.target as Element).getAttribute("href") ?? "") ?? [];
     if (step === undefined) return;
@@ -39,7 +48,7 @@ export function Recap({ story, base }: { story: Story; base: StoryBase }) {
         <FoldsCards value={isNarrow}>
           <div>
             <KeyMoments story={story} base={base} hasLab={false} />
-            <Snapshot story={board} hasLinks={false} />
+            <Snapshot story={story} hasLinks={false} />
           </div>
         </FoldsCards>
         <Quiz story={board} />

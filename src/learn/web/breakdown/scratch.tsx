@@ -1,8 +1,7 @@
 import { useRef } from "react";
 import type { StoryBase } from "../../../console/event";
-import { useAction } from "../../../console/web/ui/act";
-import { command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
+import { useChange } from "../../../console/web/ui/change";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { REPLICATED_TOPIC } from "../engine/actions";
 import type { LoadedControls } from "./controls";
@@ -14,14 +13,12 @@ type Props = Pick<LoadedControls, "base" | "onLocationChange">;
  * then calls `done`.
  */
 function useScratch(onLocationChange: Props["onLocationChange"], done: () => void = () => undefined) {
-  const { busy, error, act } = useAction();
-  const switchTo = (on: boolean): Promise<void> =>
-    act(async () => {
-      await command("/api/scratch", { on });
-      onLocationChange({ topic: REPLICATED_TOPIC, partition: 0, isScratch: on });
-      done();
-    });
-  return { busy, error, turn: switchTo };
+  const { isPending, error, start } = useChange(async (send, on: boolean) => {
+    await send("/api/scratch", { on });
+    onLocationChange({ topic: REPLICATED_TOPIC, partition: 0, isScratch: on });
+    done();
+  });
+  return { busy: isPending, error, turn: start };
 }
 
 function startText({ scratch }: StoryBase, busy: boolean): string {
@@ -34,7 +31,7 @@ export function ScratchButton({ base, onLocationChange }: Props) {
   const { busy, error, turn } = useScratch(onLocationChange);
   return (
     <>
-      <button type="button" disabled={busy} onClick={() => void turn(true)}>
+      <button type="button" disabled={busy} onClick={() => turn(true)}>
         {startText(base, busy)}
       </button>
       <ErrorNote error={error} />
@@ -79,12 +76,12 @@ export function ScratchNote({ base, onLocationChange }: Props) {
             >
               Back to your cluster
             </button>
-            <button type="button" disabled={busy} onClick={() => void turn(false)}>
+            <button type="button" disabled={busy} onClick={() => turn(false)}>
               Delete it
             </button>
           </>
         ) : (
-          <button type="button" disabled={busy} onClick={() => void turn(true)}>
+          <button type="button" disabled={busy} onClick={() => turn(true)}>
             {startText(base, busy)}
           </button>
         )}

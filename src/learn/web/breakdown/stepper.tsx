@@ -1,4 +1,4 @@
-import type { BoardView } from "../engine/saved-board";
+import type { BoardView } from "../../story/summary";
 
 const LIGHTS = { dark: "not yet", lit: "happened", amber: "happened, with weaker guarantees", red: "failed" };
 

@@ -25,13 +25,13 @@ export function Timeline({ store, story }: { store: StoryStore; story: Story }) 
         <h2>Timeline</h2>
         <span className="tag">{counted(events.length, "event")} of this run</span>
         <span className="timeline-buttons">
-          <button type="button" onClick={() => store.step(-1)} aria-label="One event back">
+          <button type="button" data-repeats onClick={() => store.step(-1)} aria-label="One event back">
             ‹
           </button>
           <button type="button" onClick={() => store.pause(!store.isPaused)} aria-pressed={store.isPaused}>
             {store.isPaused ? "Resume" : "Pause display"}
           </button>
-          <button type="button" onClick={() => store.step(1)} aria-label="One event forward">
+          <button type="button" data-repeats onClick={() => store.step(1)} aria-label="One event forward">
             ›
           </button>
           <button type="button" className={store.cursor === null ? "live" : ""} onClick={() => store.scrub(null)}>

@@ -59,6 +59,7 @@ export async function send(store: StoryStore, value: string, acks: Acks): Promis
 
 /** Reads a message back: by default, the last one. */
 export function read(store: StoryStore, message?: SentMessage): Promise<ReadResult> {
+  store.hasRead = true;
   return store.command<ReadResult>("/api/read", readRequest(store, message));
 }
 

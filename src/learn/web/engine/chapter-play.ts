@@ -20,11 +20,12 @@ import { beginLesson } from "./visit";
 /**
  * Recreates a chapter's topic and shows it. The chapter runs on the scratch cluster if the main
  * cluster's data is persistent, or if `isAside` or `needsScratch` holds and one can be started.
- * With `needsStore`, it gets a new scratch cluster. Returns null if the page is read-only.
+ * With `needsStore`, it gets a new scratch cluster. Returns null if the page is read-only, or the learner has left.
  */
 export async function openChapter(store: StoryStore, chapter: Chapter, isAside = false): Promise<ChapterRun | null> {
   const topic = lessonTopicName(chapter.id);
-  const { lesson } = store;
+  const { lesson, chaptersLeft } = store;
+  const hasLeft = (): boolean => store.chaptersLeft !== chaptersLeft;
   const here = await ask<StoryBase>(`/api/story?topic=${topic}&partition=0`);
   if (here.readOnly) {
     // On a read-only page, another user plays the chapter, so this page only shows the topic.
@@ -50,9 +51,14 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   else if (store.place.isScratch === isScratch)
     for (const broker of cutOffBy(store.chapter)) await command(`${prefix}/api/fault`, { verb: "heal", broker });
   const { copies, configs = {} } = chapter;
+  if (hasLeft()) return null;
+  // The previous run stays as it ended, instead of showing that its topic is deleted.
+  store.close();
   await command(`${prefix}/api/chapter`, { topic, copies, configs, ...(lesson === null ? {} : { lesson: lesson.id }) });
+  if (hasLeft()) return null;
   await store.open({ topic, partition: 0, isScratch });
   await store.waitUntilLive();
+  if (hasLeft()) return null;
   if (store.problem !== null) throw store.problem;
   if (store.base === null) return null;
   const run = new ChapterRun(chapter, assignRoles(store.base));
@@ -76,6 +82,7 @@ export function enterChapter(store: StoryStore, chapter: Chapter, onError: (erro
   });
   return () => {
     hasLeft = true;
+    store.chaptersLeft++;
     endLesson();
   };
 }
@@ -83,9 +90,11 @@ export function enterChapter(store: StoryStore, chapter: Chapter, onError: (erro
 /** Plays a move in the current chapter. Throws the first unexpected error. */
 export async function playMove(store: StoryStore, move: Move): Promise<void> {
   const { chapter: run, lesson } = store;
-  if (run === null) return;
+  if (run === null || run.move !== null) return;
   if (store.cursor !== null) store.scrub(null);
+  run.isPlayedHere = true;
   const made = makeMove(run, move, {
+    isSimulated: backend.isInPage,
     // If the learner leaves during a move, the move's remaining actions must not disrupt the next
     // lesson.
     command: async (path, body) =>

@@ -1,7 +1,9 @@
 import type { ConsoleEvent, StoryBase } from "../../../console/event";
 import { ask, command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
+import type { Send } from "../../../console/web/ui/change-requests";
 import type { ChapterRun } from "../../chapters/chapter";
+import { CUT_AND_SEND_PATH } from "../../chapters/moves";
 import { sceneEndAfter, slowdownFactor } from "../../story/pace";
 import { Play } from "../../story/play";
 import type { SavedRun } from "../../story/run-file";
@@ -26,7 +28,7 @@ const RETRY_MS = 20;
 const OVERDUE_MS = 40_000;
 const MAX_EVENTS = 6000;
 /** Commands whose effects the server undoes when their lesson ends. */
-const UNDONE_AFTER_LESSON: ReadonlySet<string> = new Set(["/api/fault", "/api/chapter"]);
+const UNDONE_AFTER_LESSON: ReadonlySet<string> = new Set(["/api/fault", "/api/chapter", CUT_AND_SEND_PATH]);
 
 /**
  * Holds the events that the page has received and the state derived from them. Subscribed
@@ -42,6 +44,10 @@ export class StoryStore {
   readonly killedHere = new Set<number>();
   /** Lesson on whose behalf the page changes the cluster; null outside a lesson. */
   lesson: { readonly id: string; usesScratch: boolean } | null = null;
+  /** Number of times that the learner has left a chapter. */
+  chaptersLeft = 0;
+  /** Whether the learner has read a message on this page, rather than watched it being read. */
+  hasRead = false;
   /** The messages and faults that the page shows. */
   play = new Play(-1);
   events: ConsoleEvent[] = [];
@@ -109,10 +115,11 @@ export class StoryStore {
     return ask<T>(this.prefix + path);
   }
 
-  command<T>(path: string, body: unknown): Promise<T> {
+  /** Sends a change to the cluster that the page shows. `send` is that of a `useChange`, if there is one. */
+  command<T>(path: string, body: unknown, send: Send = command): Promise<T> {
     const { lesson } = this;
     const isUndone = lesson !== null && UNDONE_AFTER_LESSON.has(path);
-    return command<T>(this.prefix + path, isUndone ? { ...(body as object), lesson: lesson.id } : body);
+    return send<T>(this.prefix + path, isUndone ? { ...(body as object), lesson: lesson.id } : body);
   }
 
   private get prefix(): string {

@@ -39,6 +39,12 @@ export function storeAnswer(
   storeProgress(STORAGE_KEY, JSON.stringify(sessionGuesses));
 }
 
+/** Stores an answer to a question that can be answered again once its reply is shown. Only the first answer counts. */
+export function storeFirstAnswer(...given: Parameters<typeof storeAnswer>): void {
+  const [{ chapter, step }] = given;
+  if (!storedGuesses().guesses.some((each) => each.chapter === chapter && each.step === step)) storeAnswer(...given);
+}
+
 export function deleteGuesses(): void {
   sessionGuesses = [];
   storeProgress(STORAGE_KEY, "[]");

@@ -25,6 +25,7 @@ import { ChapterHeader } from "../parts/chapter-header";
 import { PrimaryButton } from "../parts/go";
 import { Verdict } from "../parts/guess";
 import { Heading, Prediction } from "../parts/prediction";
+import { dropRepeatedClick } from "../parts/single-click";
 import { Problem, QuietButton } from "../parts/step";
 import { Counters, KeyOrder, Picture } from "./picture";
 import { Sandbox } from "./sandbox";
@@ -68,9 +69,11 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
   const step: FlowStep | undefined = STEPS[index];
   /** The latest result. It stays if its condition fails for a moment, as when the producer retries a message. */
   const told = useRef<{ step: FlowStep; texts: StepTexts } | null>(null);
+  /** Whether the learner has played every step so far. A link, or the way to the challenge, leaves steps out. */
+  const [isFromStart, setFromStart] = useState(firstStep === 0);
   useEffect(() => {
-    if (index >= SANDBOX - 1) markSceneSeen("cluster");
-  }, [index]);
+    if (isFromStart && index === SANDBOX - 1) markSceneSeen("cluster");
+  }, [isFromStart, index]);
   useEffect(() => {
     // A focused control handles Enter itself. A chosen answer passes it on to the main button.
     const onKey = ({ key, repeat, target }: KeyboardEvent): void => {
@@ -84,6 +87,7 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
 
   const begin = (next: number, settings: Settings): void => {
     setIndex(next);
+    setFromStart(next === 0);
     setRun(newRun(settings));
     setGuess(null);
     setPaused(false);
@@ -113,7 +117,7 @@ function Chapter({ link, firstStep }: { link: RunLink | null; firstStep: number 
   const texts = step === undefined ? tellChallenge(view) : told.current?.step === step ? told.current.texts : null;
   const isWaiting = isStarting || (step !== undefined && "tell" in step && texts === null);
   return (
-    <div className="first" style={{ "--speed": speed } as CSSProperties}>
+    <div className="first" onClickCapture={dropRepeatedClick} style={{ "--speed": speed } as CSSProperties}>
       <div className={`scene is-flow ${isPaused ? "is-paused" : ""}`} data-step={index} aria-busy={isStarting}>
         {step === undefined ? null : (
           <ChapterHeader id="cluster" title="A whole cluster, alive" step={index} steps={SANDBOX} />

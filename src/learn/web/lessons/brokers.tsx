@@ -1,4 +1,4 @@
-import { useAction } from "../../../console/web/ui/act";
+import { useChange } from "../../../console/web/ui/change";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import type { StoryStore } from "../engine/store";
 import { BrokerMark } from "../parts/icons";
@@ -6,11 +6,10 @@ import { BrokerMark } from "../parts/icons";
 /** Shows a topic's leader and the state of each broker, with buttons to kill and restart them. */
 export function Brokers({ store }: { store: StoryStore }) {
   const { story, base } = store;
-  const { busy, error, act } = useAction();
+  const { error, start } = useChange((send, fault: { verb: string; broker: number }) =>
+    store.command("/api/fault", fault, send),
+  );
   if (story === null || base === null) return null;
-  const press = (verb: string, broker: number): void => {
-    if (!busy) void act(() => store.command("/api/fault", { verb, broker }));
-  };
   return (
     <section className="brokers" aria-label="Brokers">
       <ul>
@@ -34,7 +33,7 @@ export function Brokers({ store }: { store: StoryStore }) {
                 <button
                   type="button"
                   className={isUp ? "quiet bad" : "quiet"}
-                  onClick={() => press(isUp ? "kill" : "restart", id)}
+                  onClick={() => start({ verb: isUp ? "kill" : "restart", broker: id })}
                 >
                   {isUp ? "Kill" : "Start"} <span className="visually-hidden">broker {id}</span>
                 </button>

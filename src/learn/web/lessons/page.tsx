@@ -2,6 +2,7 @@ import { Link, Navigate, useSearch } from "@tanstack/react-router";
 import { type ReactNode, Suspense } from "react";
 import { Loading } from "../../../console/web/ui/parts";
 import { WAYS } from "../../chapters/ways";
+import { dropRepeatedClick } from "../parts/single-click";
 import { ChapterList, NextChapter } from "./chapter-list";
 import { OtherWays } from "./way-list";
 import { findWayTarget, simulatedPageUrl } from "./ways";
@@ -24,7 +25,7 @@ export function Page() {
       </Contents>
     );
   return (
-    <div className="first">
+    <div className="first" onClickCapture={dropRepeatedClick}>
       <div className="scene way" data-way={way.id}>
         <p className="way-name">
           <b>{name}</b> · {minutes === 1 ? "a minute" : `${minutes} minutes`}
@@ -46,7 +47,7 @@ export function Page() {
 
 function Contents({ title, children }: { title: string; children?: ReactNode }) {
   return (
-    <div className="first">
+    <div className="first" onClickCapture={dropRepeatedClick}>
       <div className="scene way contents">
         <h1>{title}</h1>
         <p className="lede">{children ?? "Each chapter takes a few minutes. Play them in order, or begin anywhere."}</p>

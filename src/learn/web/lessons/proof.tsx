@@ -1,4 +1,4 @@
-import type { StepResult } from "../../lessons/code-steps";
+import type { StepResult } from "../../lessons/checks";
 import { Icon } from "../parts/icons";
 
 /** Shows whether the learner has completed a step, with an explanation. */

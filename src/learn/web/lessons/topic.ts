@@ -41,7 +41,7 @@ export function useTopic(topic: string): StoryStore {
 
 /** Returns an `Account` of what producers and consumers have done since event number `after`. */
 export function buildAccount({ topic, base, events }: StoryStore, after = 0): Account {
-  const account = new Account(topic, base?.view ?? null);
+  const account = new Account(topic, base);
   let isBegun = after === 0;
   for (const event of events) {
     if (!isBegun && event.seq > after) {

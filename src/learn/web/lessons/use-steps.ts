@@ -1,12 +1,12 @@
-import { useEffect, useState } from "react";
+import { useState } from "react";
 import type { Account } from "../../lessons/account";
-import type { ProgramStep, StepResult } from "../../lessons/code-steps";
+import type { ProgramStep, StepResult } from "../../lessons/checks";
 import type { StoryStore } from "../engine/store";
 import { buildAccount } from "./topic";
 
 export interface Steps {
   readonly at: number;
-  /** Summary of the events that are relevant to this step. */
+  /** Summary of the events that are relevant to this step. At the end, it is the one that completed the last step. */
   readonly account: Account;
   /** Result of checking this step. A completed step stays completed. */
   readonly checked: StepResult;
@@ -26,17 +26,15 @@ export function useSteps(store: StoryStore, steps: readonly ProgramStep[], count
   const [at, setAt] = useState(0);
   const [code, onCode] = useState(steps[0].code ?? "");
   const [after, setAfter] = useState(0);
-  const [done, setDone] = useState<(StepResult & { readonly at: number }) | null>(null);
+  const [done, setDone] = useState<(StepResult & { readonly at: number; readonly account: Account }) | null>(null);
   const isOver = at === steps.length;
   const account = buildAccount(store, after);
   const now = isOver ? { isDone: true, says: "" } : steps[at].check(account);
   const { isDone, says } = now;
-  useEffect(() => {
-    if (isDone) setDone({ at, isDone, says });
-  }, [at, isDone, says]);
+  if (isDone && !isOver && (done?.at !== at || done.says !== says)) setDone({ at, isDone, says, account });
   return {
     at,
-    account,
+    account: isOver && done !== null ? done.account : account,
     checked: !isDone && done?.at === at ? done : now,
     isOver,
     code,

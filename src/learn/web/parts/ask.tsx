@@ -1,5 +1,7 @@
-import { type ReactNode, useState } from "react";
+import { type ReactNode, useEffect, useState } from "react";
 import type { Answer, Question } from "../../chapters/step";
+import type { StoredGuess } from "../../lessons/guesses";
+import { storeFirstAnswer } from "../engine/stored-guesses";
 
 interface QuestionPromptProps {
   readonly question: Question;
@@ -27,8 +29,24 @@ export function QuestionPrompt({ question: { ask, answers }, guess, onGuess, rep
   );
 }
 
+interface AskProps {
+  readonly question: Question;
+  /** The lesson and step under which the guess is stored; omitted for a matter of opinion. */
+  readonly place?: Pick<StoredGuess, "chapter" | "step">;
+  /** Text of the right answer, once the cluster has shown it. */
+  readonly right?: string | null | undefined;
+  replyTo(guess: Answer | null): ReactNode;
+}
+
 /** Renders a question, and keeps the learner's answer for as long as the question is shown. */
-export function Ask({ question, replyTo }: { question: Question; replyTo(guess: Answer | null): ReactNode }) {
+export function Ask({ question, place, right = null, replyTo }: AskProps) {
   const [guess, setGuess] = useState<Answer | null>(null);
+  useEffect(() => {
+    if (place === undefined || guess === null || right === null) return;
+    // The reply to an answer that only the cluster could judge is written for a wrong guess.
+    const judge = (each: Answer): Answer =>
+      each.say === right ? { ...each, right: true, reply: each.right ? each.reply : "" } : { ...each, right: false };
+    storeFirstAnswer({ ...place, ask: question.ask }, judge(guess), question.answers.map(judge));
+  });
   return <QuestionPrompt question={question} guess={guess} onGuess={setGuess} reply={replyTo(guess)} />;
 }

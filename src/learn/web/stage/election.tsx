@@ -93,10 +93,10 @@ function Election({ kind }: { kind: ElectionKind }) {
         {tellFrame(frames[at], frames[at - 1])} {isLast ? <b>{CONCLUSIONS[kind]}</b> : null}
       </p>
       <div className="buttons">
-        <button type="button" aria-disabled={at === 0} onClick={() => show(at - 1)}>
+        <button type="button" aria-disabled={at === 0} data-repeats onClick={() => show(at - 1)}>
           Back
         </button>
-        <button type="button" className="primary" aria-disabled={isLast} onClick={() => show(at + 1)}>
+        <button type="button" className="primary" aria-disabled={isLast} data-repeats onClick={() => show(at + 1)}>
           Next
         </button>
         <button type="button" onClick={() => (isLast ? show(0, true) : setPlaying(!isPlaying))}>

@@ -15,15 +15,17 @@ import { ReceiptCard } from "../parts/slip";
 interface EndingProps {
   readonly play: Play;
   readonly story: Story;
+  /** Whether the learner has played the story, rather than watched a teacher or a link play it. */
+  readonly isPlayed: boolean;
 }
 
 /**
  * Renders what follows the quiz: the next chapter, a receipt that the learner can save, and eight
  * Kafka terms that explain the story.
  */
-export function Ending({ play, story }: EndingProps) {
+export function Ending({ play, story, isPlayed }: EndingProps) {
   // The path below must already show the story as done.
-  markSceneSeen(FIRST_SCENE);
+  if (isPlayed) markSceneSeen(FIRST_SCENE);
   return (
     <div className="scene is-after">
       <NextChapter />

@@ -6,6 +6,7 @@ import { markSceneSeen } from "../engine/seen";
 import { ChapterHeader } from "../parts/chapter-header";
 import { PrimaryButton, useEnterKey } from "../parts/go";
 import { Heading } from "../parts/prediction";
+import { dropRepeatedClick } from "../parts/single-click";
 import { ShopPicture } from "./shop-picture";
 import "../styles/stage/opening.css";
 
@@ -24,7 +25,7 @@ export function Opening() {
     } else setIndex(index + 1);
   };
   return (
-    <div className="first">
+    <div className="first" onClickCapture={dropRepeatedClick}>
       <div className="scene is-opening">
         <ChapterHeader id={OPENING.id} title={OPENING.title} step={index} steps={OPENING_STEPS.length} />
         <div className="say">

@@ -9,7 +9,7 @@ import { chapterTexts, shownStep } from "../../story/chapter-telling";
 import { buildPicture } from "../../story/pictures/pictures";
 import type { Story } from "../../story/story";
 import { answerQuestions, buildPageTexts, numberWord, type PageAction, type Scene } from "../../story/telling";
-import { loadBoard } from "../engine/saved-board";
+import { loadSummary } from "../engine/saved-summary";
 import type { StoryStore } from "../engine/store";
 import { OtherWays } from "../lessons/way-list";
 import { ChapterHeader } from "../parts/chapter-header";
@@ -216,7 +216,7 @@ export function Stage(props: StageProps) {
             : alternatives.map((each) => (
                 <QuietButton key={each.label} label={each.label} onPress={() => press(each)} />
               ))}
-          {scene === "write" && alternatives.length === 0 && loadBoard() !== null ? (
+          {scene === "write" && alternatives.length === 0 && loadSummary() !== null ? (
             <QuietButton label="Your last table and quiz" onPress={() => onAction({ do: "review", label: "" })} />
           ) : null}
           {chapter?.chapter.picture === "quorum" ? (
@@ -295,7 +295,7 @@ export function Stage(props: StageProps) {
       {scene === "end" ? (
         <>
           {props.recap}
-          <Ending play={play} story={story} />
+          <Ending play={play} story={story} isPlayed={store.hasRead} />
         </>
       ) : null}
       <Suspense>{showsElection ? <ElectionDialog onClose={() => setShowsElection(false)} /> : null}</Suspense>

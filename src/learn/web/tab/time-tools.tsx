@@ -47,7 +47,7 @@ export function TimeTools({ backend, link, store }: TimeToolsProps) {
         <button type="button" className="quiet time-key" onClick={() => backend.setSpeed(isStopped ? chosenSpeed : 0)}>
           <Icon name={isStopped ? "play" : "pause"} /> <span>{isStopped ? "Continue" : "Stop time"}</span>
         </button>
-        <button type="button" className="quiet time-key" onClick={() => backend.step()}>
+        <button type="button" className="quiet time-key" data-repeats onClick={() => backend.step()}>
           <Icon name="next" /> <span>Next event</span>
         </button>
         <label>

@@ -53,8 +53,10 @@ export function Editor({ code, onCode, onRun, program: { printed, hasConsumer, p
             </li>
           ))}
         {problem === null ? null : (
-          <li className="bad" role="alert" id="line-problem" style={{ "--line": problem.line } as React.CSSProperties}>
-            <span className="at">Line {problem.line}:</span> {problem.text}
+          <li className="bad" id="line-problem" style={{ "--line": problem.line } as React.CSSProperties}>
+            <span role="alert">
+              <span className="at">Line {problem.line}:</span> {problem.text}
+            </span>
           </li>
         )}
       </ul>

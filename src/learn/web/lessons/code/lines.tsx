@@ -1,8 +1,8 @@
 import { useRef, useState } from "react";
 import { backend } from "../../../../console/web/ui/backend";
 import { useStatus } from "../../../../console/web/ui/status";
+import { notYet, type ProgramStep } from "../../../lessons/checks";
 import { withKafkajsSetup } from "../../../lessons/code-lines";
-import type { ProgramStep } from "../../../lessons/code-steps";
 import type { StoryStore } from "../../engine/store";
 import { QuietButton, StepActions } from "../../parts/step";
 import { Proof } from "../proof";
@@ -28,6 +28,8 @@ export function Lines({ store, steps: { code, onCode, checked, next }, offered, 
   const go = useRef<HTMLButtonElement>(null);
   const run = (): void => program.run(code);
   const isRunning = program.state.status === "running";
+  // A consumer that is still at work has committed nothing yet.
+  const hint = isRunning && program.state.hasConsumer ? "" : program.state.skipped || checked.says;
   const press = (): void => {
     if (checked.isDone) {
       if (keepsRunning !== true) program.clear();
@@ -38,7 +40,7 @@ export function Lines({ store, steps: { code, onCode, checked, next }, offered, 
     <>
       <Editor code={code} onCode={onCode} onRun={run} program={program.state} />
       {note === undefined ? null : <p className="editor-note">{note}</p>}
-      <Proof checked={checked} />
+      <Proof checked={checked.isDone ? checked : notYet(hint)} />
       <StepActions
         label={checked.isDone ? "Next" : isRunning ? "Running …" : "Run"}
         button={go}

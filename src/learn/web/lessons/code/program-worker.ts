@@ -23,7 +23,9 @@ export type ClusterRequest =
   | { readonly do: "create"; readonly topic: string; readonly copies: number }
   | { readonly do: "begin"; readonly topic: string; readonly group: string; readonly fromBeginning: boolean }
   /** Reads the message at this offset, if it exists. */
-  | { readonly do: "read"; readonly topic: string; readonly group: string; readonly offset: number };
+  | { readonly do: "read"; readonly topic: string; readonly offset: number }
+  /** Commits that the group has handled the messages before this offset. */
+  | { readonly do: "commit"; readonly topic: string; readonly group: string; readonly offset: number };
 
 export type ToProgram =
   | { readonly type: "run"; readonly code: string; readonly topic: string }
@@ -169,12 +171,18 @@ const consumer = ({ groupId }: { groupId?: unknown } = {}) => {
       for (const { topic, fromBeginning } of topics) {
         const offset = await sendRequest<number>({ do: "begin", topic, group: groupId, fromBeginning }, at);
         readers++;
-        void deliverMessages(topic, groupId, offset, eachMessage as EachMessage, at).catch(reportError);
+        void deliverMessages(topic, groupId, offset, eachMessage as EachMessage, at)
+          .catch(reportError)
+          .finally(() => {
+            readers--;
+            reportEndIfFinished();
+          });
       }
     },
   };
 };
 
+/** Like kafkajs, commits only messages that `each` has handled: when there are no more for now, or when it throws. */
 async function deliverMessages(
   topic: string,
   group: string,
@@ -182,16 +190,21 @@ async function deliverMessages(
   each: EachMessage,
   line: number,
 ): Promise<void> {
-  for (let offset = from; ;) {
-    const value = await sendRequest<string | null>({ do: "read", topic, group, offset }, line);
-    if (value === null) {
-      reportEndIfFinished();
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-      continue;
+  let offset = from;
+  for (;;) {
+    const committed = offset;
+    try {
+      for (; ; offset++) {
+        const text = await sendRequest<string | null>({ do: "read", topic, offset }, line);
+        if (text === null) break;
+        const value = new Bytes(new TextEncoder().encode(text));
+        await each({ topic, partition: 0, message: { offset: String(offset), key: null, value, headers: {} } });
+      }
+    } finally {
+      if (offset > committed) await sendRequest({ do: "commit", topic, group, offset }, line);
     }
-    const bytes = new Bytes(new TextEncoder().encode(value));
-    await each({ topic, partition: 0, message: { offset: String(offset), key: null, value: bytes, headers: {} } });
-    offset++;
+    reportEndIfFinished();
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 

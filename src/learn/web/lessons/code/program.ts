@@ -1,7 +1,7 @@
 import type { Group } from "../../../../console/web/groups/group";
 import { ApiError, ask, command, describeError } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
-import { guessLoopLine, type Remark } from "../../../lessons/code-lines";
+import { describeSkipped, guessLoopLine, type Remark } from "../../../lessons/code-lines";
 import type { ClusterRequest, FromProgram, ToProgram } from "./program-worker";
 
 export interface ProgramState {
@@ -13,6 +13,8 @@ export interface ProgramState {
   readonly printed: readonly Remark[];
   /** Whether the program has started a consumer. */
   readonly hasConsumer: boolean;
+  /** Reason why its consumer skips messages; "" if it skips none. */
+  readonly skipped: string;
   /** Error that ended the program; null if there is none. */
   readonly problem: Remark | null;
 }
@@ -22,11 +24,9 @@ export interface LessonTopic {
   readonly topic: string;
   /** Returns the log start offset and the log end offset. */
   bounds(): { readonly start: number; readonly end: number };
-  /** Returns the producer run that sent the message at this offset, if known. */
-  sender(offset: number): { readonly run: string; readonly sentCrc: number | null };
 }
 
-const NEW_PROGRAM: ProgramState = { status: "new", printed: [], hasConsumer: false, problem: null };
+const NEW_PROGRAM: ProgramState = { status: "new", printed: [], hasConsumer: false, skipped: "", problem: null };
 const PING_MS = 500;
 /** Number of unanswered pings after which the program is considered stuck in an infinite loop. */
 const MAX_UNANSWERED_PINGS = 4;
@@ -144,16 +144,19 @@ export class Program {
       case "begin": {
         if (topic !== this.log.topic) throw new Error(`In this lesson, consumers can only read “${this.log.topic}”.`);
         const { start, end } = this.log.bounds();
-        return (
-          (await fetchCommittedOffset(clusterRequest.group, topic)) ?? (clusterRequest.fromBeginning ? start : end)
-        );
+        const { group, fromBeginning } = clusterRequest;
+        const committed = await fetchCommittedOffset(group, topic);
+        const offset = committed ?? (fromBeginning ? start : end);
+        this.change({ skipped: describeSkipped(offset, start, group, committed !== null) });
+        return offset;
       }
-      default: {
-        const { group, offset } = clusterRequest;
-        if (offset >= this.log.bounds().end) return null;
-        const request = { ...this.log.sender(offset), topic, partition: 0, offset, group };
-        return (await command<{ value: string | null }>("/api/read", request)).value ?? "";
+      case "read": {
+        const { offset } = clusterRequest;
+        return offset < this.log.bounds().end ? ((await read(topic, offset)).value ?? "") : null;
       }
+      default:
+        // A link to a simulated run has no action that only commits.
+        return read(topic, clusterRequest.offset - 1, { group: clusterRequest.group });
     }
   }
 
@@ -164,6 +167,11 @@ export class Program {
     }
     return command("/api/run", request);
   }
+}
+
+/** Reads a message, and commits the next offset for `group`, or else for the console's own group. */
+function read(topic: string, offset: number, group: { group?: string } = {}): Promise<{ value: string | null }> {
+  return command("/api/read", { run: "", topic, partition: 0, offset, sentCrc: null, ...group });
 }
 
 /** Returns the committed offset of a group, or null if the group has none. */

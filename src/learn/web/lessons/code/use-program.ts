@@ -15,10 +15,6 @@ export function useProgram(store: StoryStore): Program {
       get topic() {
         return store.topic;
       },
-      sender: (offset) => {
-        const { detail = {} } = store.events.findLast((each) => each.kind === "answer" && each.offset === offset) ?? {};
-        return { run: String(detail.run ?? ""), sentCrc: detail.crc === undefined ? null : Number(detail.crc) };
-      },
       bounds: () => ({ start: store.base?.view?.start ?? 0, end: buildAccount(store).end }),
     },
     () => setVersion((old) => old + 1),

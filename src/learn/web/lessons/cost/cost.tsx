@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "react";
-import { useAction } from "../../../../console/web/ui/act";
 import { command } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
+import { useChange } from "../../../../console/web/ui/change";
 import { Loading } from "../../../../console/web/ui/parts";
 import { grade } from "../../../chapters/step";
 import { ackTimes, countWork } from "../../../lessons/cost";
@@ -60,36 +60,43 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
   /** Sequence number of the last event before the current trial. */
   const [since, setSince] = useState<number | null>(null);
   const [isDone, setDone] = useState(false);
-  const { busy, error, act } = useAction();
   const [, , store] = stores;
   const isTimed = id !== "work";
-  const start = (): Promise<void> =>
-    act(async () => {
-      setDone(false);
-      // Start all brokers first, because replication cannot be measured without followers.
-      const { base, story } = store;
-      const needsHealing = base?.noFaults === null && story?.replicaBrokers.some((lane) => !story.isUp(lane)) === true;
-      if (needsHealing) await command("/api/fault", { verb: "heal", broker: null });
+  const {
+    isPending: busy,
+    error,
+    start,
+  } = useChange(async (send) => {
+    setDone(false);
+    // Start all brokers first, because replication cannot be measured without followers.
+    const { base, story } = store;
+    const needsHealing = base?.noFaults === null && story?.replicaBrokers.some((lane) => !story.isUp(lane)) === true;
+    if (needsHealing) await send("/api/fault", { verb: "heal", broker: null });
+    await Promise.all(
+      REPLICATION_FACTORS.map((copies) => send("/api/story/topic", { topic: topicFor(copies), replicas: copies })),
+    );
+    if (needsHealing)
       await Promise.all(
-        REPLICATION_FACTORS.map((copies) => command("/api/story/topic", { topic: topicFor(copies), replicas: copies })),
+        stores.map((each, index) => each.waitUntil(() => each.story?.isr.length === REPLICATION_FACTORS[index])),
       );
-      if (needsHealing)
-        await Promise.all(
-          stores.map((each, index) => each.waitUntil(() => each.story?.isr.length === REPLICATION_FACTORS[index])),
-        );
-      setSince(store.events.at(-1)?.seq ?? 0);
-      if (id === "work") await sendToEach(stores);
-      else if (id === "yes") await sendAlternately(store);
-      else if (id === "slow") await sendWithSlowFollower(store);
-      else await killAndPauseLeaders(store);
-      setDone(true);
-    });
+    setSince(store.events.at(-1)?.seq ?? 0);
+    if (id === "work") await sendToEach(stores);
+    else if (id === "yes") await sendAlternately(store);
+    else if (id === "slow") await sendWithSlowFollower(store);
+    else await killAndPauseLeaders(store);
+    setDone(true);
+  });
   const events = since === null ? [] : store.events.filter(({ seq }) => seq > since);
   const [{ reply }] = answers;
   return (
     <>
       <StepText heading={heading} text={text} />
-      <Ask question={step} replyTo={(guess) => isDone && (guess === null ? reply : `${grade(guess.right)} ${reply}`)} />
+      <Ask
+        place={{ chapter: "cost", step: COST_STEPS.indexOf(step) }}
+        question={step}
+        right={isDone ? answers.find(({ right }) => right)?.say : null}
+        replyTo={(guess) => isDone && (guess === null ? reply : `${grade(guess.right)} ${reply}`)}
+      />
       {isTimed && backend.isInPage ? (
         <Delays
           delay={delay}
@@ -104,10 +111,10 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
       <StepActions
         label={busy ? "Trying …" : isDone ? "Next" : button}
         isWaiting={busy}
-        onPress={() => (isDone ? onNext() : void start())}
+        onPress={() => (isDone ? onNext() : start())}
         error={error}
       >
-        {isDone && !busy ? <QuietButton label="Try again" onPress={() => void start()} /> : null}
+        {isDone && !busy ? <QuietButton label="Try again" onPress={() => start()} /> : null}
       </StepActions>
       {since === null ? null : id === "work" ? (
         <Work

@@ -2,7 +2,8 @@ import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { Copy } from "../../../../console/web/ui/parts";
 import { findChapter } from "../../../chapters/chapters";
-import { STOPS } from "../../../chapters/path";
+import { FIRST_SCENE, STOPS } from "../../../chapters/path";
+import { WAYS } from "../../../chapters/ways";
 import { guessesText, type StoredGuess } from "../../../lessons/guesses";
 import { deleteGuesses, storedGuesses } from "../../engine/stored-guesses";
 
@@ -62,13 +63,14 @@ function scoreHeading(right: number, all: number): string {
 
 function WrongGuess({ guess: { chapter, ask, said, reply, right, why } }: { guess: StoredGuess }) {
   const title = (findChapter(chapter) ?? STOPS.find(({ id }) => id === chapter))?.title;
+  const way = WAYS.find(({ id }) => id === chapter);
   return (
     <li>
       <h2>{ask}</h2>
       <dl>
         <dt>You said</dt>
         <dd>
-          <b>{said}</b> <span className="muted">{reply}</span>
+          <b>{said}</b> <span className="muted">{reply === why ? "" : reply}</span>
         </dd>
         <dt>Right answer</dt>
         <dd>
@@ -76,8 +78,13 @@ function WrongGuess({ guess: { chapter, ask, said, reply, right, why } }: { gues
         </dd>
       </dl>
       {title === undefined ? null : (
-        <Link className="quiet-link" to="/" search={{ chapter }}>
+        <Link className="quiet-link" to="/" search={chapter === FIRST_SCENE ? {} : { chapter }}>
           Play “{title}” again
+        </Link>
+      )}
+      {way === undefined ? null : (
+        <Link className="quiet-link" to="/learn" search={{ way: way.id }}>
+          Open “{way.name}” again
         </Link>
       )}
     </li>

@@ -38,9 +38,13 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
       <p className="proof" role="status">
         {run.unexpectedEvent !== ""
           ? `That was not expected: ${run.unexpectedEvent}.`
-          : step === null
-            ? `${say(run.explanation)} ${say(chapter.end)}`
-            : say(run.explanation)}
+          : isStuck
+            ? run.isAborted
+              ? "That move did not finish. A broker may have been slow, or down."
+              : "This takes longer than usual. You can wait, or try again."
+            : step === null
+              ? `${say(run.explanation)} ${say(chapter.end)}`
+              : say(run.explanation)}
       </p>
       <div role="status">{run.settledGuess === null ? null : <Verdict guess={run.settledGuess} />}</div>
       {question === null || move !== null ? null : <Guess question={question} store={store} />}

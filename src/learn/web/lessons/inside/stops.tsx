@@ -1,5 +1,5 @@
-import { useAction } from "../../../../console/web/ui/act";
 import { backend } from "../../../../console/web/ui/backend";
+import { useChange } from "../../../../console/web/ui/change";
 import type { Answer } from "../../../chapters/step";
 import {
   longestPart,
@@ -17,33 +17,40 @@ import type { StoryStore } from "../../engine/store";
 import { Ask } from "../../parts/ask";
 import { BrokerMark } from "../../parts/icons";
 import { InTerminal, QuietButton, StepActions } from "../../parts/step";
-import { useProgramName } from "../program-name";
+import { useLessonCommand } from "../lesson-command";
 
 /** Shows all events on the path of one message, to scale. */
 export function Stops({ store, onNext }: { store: StoryStore; onNext(): void }) {
-  const { busy, error, act } = useAction();
-  const holdfast = useProgramName();
+  const holdfast = useLessonCommand();
   const journey = store.story?.journey.stops ?? [];
   const stops = toStops(journey);
   const durations = partDurations(stops);
   const isFollowed = durations !== null && stops.some(({ part }) => part === "read");
-  const follow = (): Promise<void> =>
-    act(async () => {
-      await send(store, "hi", -1);
-      await store.waitUntil(() => (store.story?.run?.offset ?? null) !== null);
-      await read(store);
-    });
+  const {
+    isPending: busy,
+    error,
+    start: follow,
+  } = useChange(async () => {
+    await send(store, "hi", -1);
+    await store.waitUntil(() => (store.story?.run?.offset ?? null) !== null);
+    await read(store);
+  });
   return (
     <>
-      <Ask question={STOPS_QUESTION} replyTo={(guess) => guess && durations && replyTo(guess, durations)} />
+      <Ask
+        place={{ chapter: "inside", step: 0 }}
+        question={STOPS_QUESTION}
+        right={durations && PART_ANSWERS[longestPart(durations)].say}
+        replyTo={(guess) => guess && durations && replyTo(guess, durations)}
+      />
       <StepActions
         label={busy ? "Following …" : isFollowed ? "Next" : "Follow a message"}
         isWaiting={busy}
-        onPress={() => (isFollowed ? onNext() : void follow())}
+        onPress={() => (isFollowed ? onNext() : follow())}
         error={error}
       >
-        {isFollowed ? <QuietButton label="Follow another" onPress={() => void follow()} /> : null}
-        {backend.isInPage ? null : <InTerminal command={`${holdfast} trace story --send hi`} />}
+        {isFollowed ? <QuietButton label="Follow another" onPress={() => follow()} /> : null}
+        {backend.isInPage ? null : <InTerminal command={holdfast("trace", "story", "--send", "hi")} />}
       </StepActions>
       {durations === null ? null : <PathChart stops={stops} />}
       <p className="muted">{explainBounds(journey)}</p>

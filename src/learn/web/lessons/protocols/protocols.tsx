@@ -1,4 +1,4 @@
-import { useAction } from "../../../../console/web/ui/act";
+import { useChange } from "../../../../console/web/ui/change";
 import { grade } from "../../../chapters/step";
 import {
   buildGroupStates,
@@ -21,17 +21,19 @@ import "../../styles/protocols.css";
  */
 export function Page() {
   const store = useTopic(PROTOCOLS_TOPIC);
-  const { busy, error, act } = useAction();
   const sides = buildGroupStates(store.events);
   const phase = currentPhase(sides);
   useFrames(phase === "waiting", true);
   const { heading, text, button } = PHASE_TEXTS[phase];
-  const press = (): Promise<void> =>
-    act(async () => {
-      // The page shows only events that arrive after it has connected.
-      await store.waitUntil(() => store.feed === "live");
-      await store.command(phase === "shared" ? "/api/protocols/kill" : "/api/protocols/start", {});
-    });
+  const {
+    isPending: busy,
+    error,
+    start: press,
+  } = useChange(async (send) => {
+    // The page shows only events that arrive after it has connected.
+    await store.waitUntil(() => store.feed === "live");
+    await store.command(phase === "shared" ? "/api/protocols/kill" : "/api/protocols/start", {}, send);
+  });
   return (
     <>
       <StepText heading={heading} text={text} />
@@ -39,12 +41,14 @@ export function Page() {
         label={button}
         isWaiting={busy || phase === "joining" || phase === "waiting"}
         tone={phase === "shared" ? "red" : ""}
-        onPress={() => void press()}
+        onPress={() => press()}
         error={error ?? store.problem ?? sides.find(({ problem }) => problem !== null)?.problem}
       />
       {phase === "before" || phase === "joining" ? null : (
         <Ask
+          place={{ chapter: "protocols", step: 0 }}
           question={PROTOCOLS_QUESTION}
+          right={phase === "over" ? observedAnswer(sides) : null}
           replyTo={(guess) => phase === "over" && guess && grade(guess.say === observedAnswer(sides))}
         />
       )}

@@ -1,16 +1,16 @@
 import { backend } from "../../../../console/web/ui/backend";
 import { Copy, Loading } from "../../../../console/web/ui/parts";
-import { PROOF_TOPIC, proofLines, proofSteps } from "../../../lessons/proof-steps";
+import { PROOF_STEPS, PROOF_TOPIC, proofLines, SIMULATED_PROOF_STEPS } from "../../../lessons/proof-steps";
 import { ReceiptCard } from "../../parts/slip";
 import { StepActions, StepText } from "../../parts/step";
 import { Brokers } from "../brokers";
 import { Lines } from "../code/lines";
-import { useProgramName } from "../program-name";
+import { useLessonCommand } from "../lesson-command";
 import { Proof } from "../proof";
 import { useTopic } from "../topic";
 import { useSteps } from "../use-steps";
 
-const STEPS = proofSteps(backend.isInPage);
+const STEPS = backend.isInPage ? SIMULATED_PROOF_STEPS : PROOF_STEPS;
 
 /**
  * Renders the lesson in which the learner proves in four steps that no acknowledged message is
@@ -21,7 +21,7 @@ export function Page() {
   const store = useTopic(PROOF_TOPIC);
   const steps = useSteps(store, STEPS, false);
   const { at, account, checked, isOver, next } = steps;
-  const holdfast = useProgramName();
+  const holdfast = useLessonCommand();
   if (store.base === null) return <Loading what="the cluster" />;
   if (isOver)
     return (
@@ -32,7 +32,7 @@ export function Page() {
         />
         <ReceiptCard
           receipt={{
-            value: `${account.end} lines of my own`,
+            value: `${account.end - account.start} lines of my own`,
             lines: proofLines(account, backend.isInPage),
             isSame: true,
             why: "it was replicated before it was acknowledged",

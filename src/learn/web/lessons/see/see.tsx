@@ -3,7 +3,7 @@ import type { Mark, MomentRuns, Way } from "../../../../console/moments";
 import { backend } from "../../../../console/web/ui/backend";
 import { Loading } from "../../../../console/web/ui/parts";
 import type { Step } from "../../../chapters/step";
-import { notYet } from "../../../lessons/code-steps";
+import { notYet } from "../../../lessons/checks";
 import { checkFirstCopy, FATES, ROWS, type RowId, SEE_STEPS, SENT_ONCE, stationText } from "../../../lessons/see";
 import { Problem, QuietButton, StepActions, StepText } from "../../parts/step";
 import { Table } from "../../parts/table";
