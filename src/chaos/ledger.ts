@@ -9,6 +9,8 @@ export interface Input {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
+  /** Set if no format can parse the record, so that the program owes only its dead letter. */
+  readonly isInvalid?: true;
 }
 
 /** A record, line or HTTP call that the program has written. */
@@ -71,6 +73,7 @@ export class Ledger {
   }
 
   isDone(input: Input): boolean {
+    if (input.isInvalid) return this.isDeadLetter(input) || this.countOf(input) > 0;
     return this.isAggregated?.(input) ?? (this.countOf(input) >= this.expectedOf(input) || this.isDeadLetter(input));
   }
 

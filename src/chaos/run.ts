@@ -1,4 +1,5 @@
 import { settingsText } from "../admin/clients/client-risks.ts";
+import type { Input } from "./ledger.ts";
 import { observeAll, remaining, unobserved } from "./observe.ts";
 import { type ChaosOptions, FRAMEWORK_TITLES, type OptionNamer } from "./options.ts";
 import { type Plan, planOf } from "./plan/plan.ts";
@@ -60,10 +61,11 @@ function withTrial<T>(plan: Plan, use: (trial: Trial) => Promise<T>): Promise<T>
   });
 }
 
-/** Feeds the same records to the program on a new cluster without faults, and adds how the states differ. */
+/** Feeds the records that the state must contain to the program on a new cluster, and adds how the states differ. */
 async function compareStates({ options, ledger }: Trial, observations: readonly Observation[]): Promise<Observation[]> {
+  const isOwed = (input: Input): boolean => !input.isInvalid && !ledger.isDeadLetter(input);
   const steps = observations.flatMap(({ inputs, state }) =>
-    state === null ? [] : { state, ids: inputs.flatMap((input) => (ledger.isDeadLetter(input) ? [] : input.id)) },
+    state === null ? [] : { state, ids: inputs.filter(isOwed).map(({ id }) => id) },
   );
   if (steps.length === 0) return [...observations];
   const actual = steps.map(({ state }) => state);

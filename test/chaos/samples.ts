@@ -14,7 +14,7 @@ import { unlessAllVariants } from "../support/variants.ts";
 export const PROGRAMS = join(repositoryRoot(), "test", "chaos", "programs");
 export const SERVICES = join(repositoryRoot(), "test", "chaos", "services");
 
-/** How often each correct sample runs. Setting HOLDFAST_CHAOS_RUNS also selects the samples that the gate leaves out. */
+/** How often each correct sample runs. Setting HOLDFAST_CHAOS_RUNS selects all samples, scenarios and ways to judge. */
 const { HOLDFAST_CHAOS_RUNS: runs } = process.env;
 assert.match(runs ?? "1", /^[1-9]\d*$/, `HOLDFAST_CHAOS_RUNS is "${runs}", but must be a count such as 10.`);
 
@@ -25,6 +25,8 @@ export interface Sample {
   readonly bug?: readonly [ScenarioName, ChaosFinding["kind"], RegExp];
   /** A note that the report must have. */
   readonly note?: RegExp;
+  /** Set if a correct program can be judged only by the ids in its output, or only as an aggregate, by its state. */
+  readonly judgedBy?: "ids" | "state";
   /** Whether `.ci/run` tests this sample. */
   readonly isInGate?: boolean;
 }
@@ -36,6 +38,12 @@ export function advises(framework: ChaosFramework, remedy: Remedy): RegExp {
   return new RegExp(advice.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
 }
 
+/** Returns a correct sample without its choice of scenarios, once for each way in which it can be judged. */
+function withEveryScenario(sample: Sample): Sample[] {
+  const ways = sample.judgedBy === undefined ? [false, true] : [sample.judgedBy === "state"];
+  return ways.map((aggregate) => ({ ...sample, options: { ...sample.options, only: undefined, aggregate } }));
+}
+
 /** Tests that each correct sample passes all scenarios, and that each faulty one fails the scenario for its bug. */
 export function testSamples(
   language: string,
@@ -43,9 +51,15 @@ export function testSamples(
   launch: (variant: string, context: TestContext) => Promise<ChaosOptions>,
   samples: readonly Sample[],
 ): void {
-  const repeats = Array.from({ length: Number(runs ?? 1) - 1 }, () => samples.filter(({ bug, note }) => !bug && !note));
-  for (const { variant, options, bug, note, isInGate } of [samples, ...repeats].flat()) {
-    const title = `${language}: ${variant} ${bug ? `fails ${bug[0]}` : note ? "gets a note" : "is correct"}`;
+  const isCorrect = ({ bug, note }: Sample): boolean => !bug && !note;
+  const thorough = samples.filter(isCorrect).flatMap(withEveryScenario);
+  const all =
+    runs === undefined
+      ? samples
+      : [samples.filter((each) => !isCorrect(each)), ...Array<Sample[]>(Number(runs)).fill(thorough)].flat();
+  for (const { variant, options, bug, note, isInGate } of all) {
+    const verdict = bug ? `fails ${bug[0]}` : note ? "gets a note" : "is correct";
+    const title = `${language}: ${variant} ${verdict}${options?.aggregate ? " as an aggregate" : ""}`;
     test(title, { skip: (!isInGate && runs === undefined && unlessAllVariants) || skipReason }, async (context) => {
       const cwd = await mkdtemp(join(tmpdir(), "holdfast-chaos-"));
       context.after(() => rm(cwd, { recursive: true, force: true }));

@@ -10,7 +10,7 @@ export interface ScenarioChoice {
 
 /** What each scenario needs besides the program. */
 const NEEDS: Readonly<
-  Record<ScenarioName, "input" | "topic" | "topic or http" | "dependency" | "dead letters" | null>
+  Record<ScenarioName, "input" | "topic" | "topic or http" | "topic or input" | "dependency" | "dead letters" | null>
 > = {
   baseline: null,
   "first-batch-fails": "topic",
@@ -26,7 +26,7 @@ const NEEDS: Readonly<
   "kill-during-write": "dependency",
   "response-lost": "dependency",
   "long-outage": "topic",
-  "leader-dies": "topic",
+  "leader-dies": "topic or input",
   "aborted-input": "input",
   "rolling-deploy": "input",
   poison: "input",
@@ -44,6 +44,7 @@ export function chooseScenarios(options: ChaosOptions, nameOf: OptionNamer): Sce
     input: input === undefined && nameOf("input"),
     topic: !hasTopic && `a topic as ${nameOf("output")}`,
     "topic or http": !canFail && `a topic as ${nameOf("output")}, or ${nameOf("outputHttp")}`,
+    "topic or input": !hasTopic && input === undefined && `a topic as ${nameOf("output")}, or ${nameOf("input")}`,
     dependency: dependency === undefined && nameOf("dependency"),
     "dead letters": input === undefined ? nameOf("input") : options.deadLetter === undefined && nameOf("deadLetter"),
   };

@@ -43,7 +43,7 @@ async function feedInvalid({ records, ledger, stage, scenario }: Trial): Promise
     const [position] = await stage.client.produce(topic, [record], {
       keySchema: stage.encodings.get(topic)?.keySchema,
     });
-    inputs.push({ id, scenario, topic, key, ...position });
+    inputs.push({ id, scenario, topic, key, ...position, isInvalid: true });
   }
   return inputs;
 }

@@ -3,15 +3,12 @@
 import { awakeMs } from "../../runtime/time/awake-time.ts";
 import type { HeldWrite } from "../outputs/output.ts";
 import { RECORDS } from "../trial/baseline.ts";
-import { READY_TIMEOUT_MS } from "../trial/stage.ts";
 import type { Trial } from "../trial/trial.ts";
 import { type Injection, NO_WRITE } from "./injection.ts";
-import { aimedOutput, commitWaitMs, FIRST_WAVE, holdWrites, promiseText, untilBrokenPromise } from "./moments.ts";
+import { aimedOutput, FIRST_WAVE, holdWrites, promiseText, untilBrokenPromise } from "./moments.ts";
 
 /** Time for a second request to follow a held one, in ms. */
 const SECOND_BATCH_MS = 700;
-/** Time for a leader to append a request that it can never acknowledge, in ms. */
-const APPEND_MS = 400;
 
 export async function firstBatchFails(trial: Trial): Promise<Injection> {
   const { held, stop } = holdWrites(aimedOutput(trial));
@@ -83,37 +80,4 @@ export async function longOutage(trial: Trial): Promise<Injection> {
     when: promised.length === 0 ? when : `${when} Your program was killed after ${promiseText(trial, promised)}.`,
     promised,
   };
-}
-
-export async function leaderDies(trial: Trial): Promise<Injection> {
-  const { cluster } = trial.stage;
-  // The broker that died for the previous path may still be catching up.
-  if (!(await trial.idle(() => trial.stage.isInSync, READY_TIMEOUT_MS)))
-    return { when: "", doubt: "The cluster was unhealthy: a replica did not rejoin the ISR." };
-  const commitMs = await commitWaitMs(trial);
-  const writes = holdWrites(aimedOutput(trial), true);
-  await trial.feed(RECORDS);
-  if (!(await trial.until(() => writes.held.length > 0, trial.patienceMs))) {
-    writes.stop();
-    return NO_WRITE;
-  }
-  const [{ broker: id }] = writes.held;
-  // A follower's fetch that is already waiting would still get the records, so wait for the next ones.
-  const fetches = trial.holdRequests({ apis: ["Fetch"], broker: id, isForBrokers: true });
-  const isIsolated = await trial.idle(
-    () => new Set(fetches.held.map(({ summary }) => summary.clientId)).size >= cluster.brokers.length - 1,
-    trial.patienceMs,
-  );
-  writes.stop();
-  for (const write of writes.held) write.release();
-  await trial.idle(() => false, trial.scaled(APPEND_MS));
-  if (trial.traffic.settings.acks !== -1) await untilBrokenPromise(trial, commitMs);
-  const promised = trial.brokenPromises();
-  cluster.broker(id).kill();
-  fetches.stop();
-  const isReplaced = (): boolean => ![...trial.stage.leaders().values()].includes(id);
-  await trial.idle(isReplaced, trial.patienceMs);
-  cluster.broker(id).start();
-  const when = `Broker ${id} died after it had received a batch, but before its followers had copied it.`;
-  return isIsolated ? { when, promised } : { when, missed: `The followers of broker ${id} could not be held back.` };
 }

@@ -10,12 +10,12 @@ import {
   aimedOutput,
   CONFIRMATION_MS,
   commitWaitMs,
-  holdNextCommits,
   holdWrites,
   noCommitsText,
   promiseText,
   type Receiver,
   untilBrokenPromise,
+  untilCommitHeld,
   withoutCommits,
 } from "./moments.ts";
 
@@ -98,10 +98,7 @@ async function killAfterCommitUnheld(trial: Trial): Promise<Injection> {
 }
 
 export async function killBeforeCommit(trial: Trial): Promise<Injection> {
-  const waitMs = await commitWaitMs(trial);
-  const { held, stop } = await holdNextCommits(trial);
-  await trial.feed(RECORDS);
-  await trial.until(() => held.length > 0, trial.commitDelayMs === null ? 0 : Math.max(waitMs, trial.patienceMs));
+  const { held, stop } = await untilCommitHeld(trial);
   if (held.length === 0) {
     stop();
     return { when: "", missed: noCommitsText(trial) };

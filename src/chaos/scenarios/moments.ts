@@ -4,6 +4,7 @@ import { awakeMs } from "../../runtime/time/awake-time.ts";
 import { idsCarried } from "../dependencies/writes.ts";
 import { type Input, placeOf } from "../ledger.ts";
 import type { HeldWrite, Output } from "../outputs/output.ts";
+import { RECORDS } from "../trial/baseline.ts";
 import type { Trial } from "../trial/trial.ts";
 import type { Injection } from "./injection.ts";
 
@@ -94,6 +95,18 @@ export async function untilCommitted(trial: Trial): Promise<void> {
 export async function holdNextCommits(trial: Trial): Promise<ReturnType<Trial["holdCommits"]>> {
   if (trial.path !== null) await untilCommitted(trial);
   return trial.holdCommits();
+}
+
+/** Feeds records, and holds their commits. Returns once the first is held, or if the program sends none. */
+export async function untilCommitHeld(trial: Trial): Promise<ReturnType<Trial["holdCommits"]>> {
+  const waitMs = await commitWaitMs(trial);
+  const commits = await holdNextCommits(trial);
+  await trial.feed(RECORDS);
+  await trial.until(
+    () => commits.held.length > 0,
+    trial.commitDelayMs === null ? 0 : Math.max(waitMs, trial.patienceMs),
+  );
+  return commits;
 }
 
 export function withoutCommits(trial: Trial): Pick<Injection, "missed"> {

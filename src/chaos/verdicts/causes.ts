@@ -19,9 +19,10 @@ export function whyLost(trial: Trial, observation: Observation, lost: readonly I
   const { traffic, options, ledger } = trial;
   const { acks } = traffic.settings;
   const isOnDependency = DEPENDENCY_FAILURES.includes(name) || name === "kill-during-write";
+  const hasLostOutputLeader = name === "leader-dies" && options.outputTopic !== null;
   if (acks === 0 && !isOnDependency)
     return ["The producer uses acks=0, so it never learns that a batch did not arrive.", "acks"];
-  if (name === "leader-dies" && acks === 1)
+  if (hasLostOutputLeader && acks === 1)
     return ["The producer uses acks=1, so the leader acknowledged records that no other broker had.", "acks"];
   if (injection.isOvertaken)
     return [
@@ -38,7 +39,7 @@ export function whyLost(trial: Trial, observation: Observation, lost: readonly I
   if (name === "dead-letter-fails" && injection.missed === undefined)
     return [`The dead letter was not written, but your program continued past ${place}.`, "check-sends"];
   const isStored = options.outputTopic === null || isOnDependency;
-  const hasFailed = FAILED_WRITES.includes(name) || (name === "leader-dies" && !injection.promised?.length);
+  const hasFailed = FAILED_WRITES.includes(name) || (hasLostOutputLeader && !injection.promised?.length);
   if (hasFailed && !wasPromised) {
     const skipsAnyFailure = ledger.inputsOf("dependency-down").some((input) => !ledger.isDone(input));
     if ((name === "response-lost" || injection.isMidRecord) && !skipsAnyFailure)

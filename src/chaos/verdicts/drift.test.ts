@@ -23,3 +23,9 @@ test("rows that differ are found even if their sums agree", () => {
   const before = ["c-1|1", "c-2|1"];
   assert.notEqual(driftsOf([before, ["c-1|2", "c-2|4"]], [before, ["c-1|3", "c-2|3"]])[1], null);
 });
+
+test("a row that no valid record changes is neither behind nor ahead, but does not hide a loss", () => {
+  const directionOf = (total: number) =>
+    driftsOf([["total 10"], ["rejected 4", `total ${total}`]], [["total 10"], ["total 20"]])[1]?.direction;
+  assert.deepEqual([directionOf(20), directionOf(19)], ["aside", "behind"]);
+});

@@ -4,8 +4,8 @@ import { isSameState, type State } from "../trial/state.ts";
 
 /** A difference that one scenario has added to the state. */
 export interface Drift {
-  /** "behind" if records are missing from the state, "ahead" if some count more than once. */
-  readonly direction: "behind" | "ahead";
+  /** "behind" if records are missing from the state, "ahead" if it has too many, and "aside" if neither shows. */
+  readonly direction: "behind" | "ahead" | "aside";
   /** The rows that only the run with faults has, and those that only the other run has. */
   readonly actual: State;
   readonly expected: State;
@@ -29,9 +29,10 @@ export function driftsOf(actual: readonly State[], expected: readonly State[]): 
     if (changes.length === 0 && at > lastSame + 1) return null;
     // A balance may fall with each record, so "ahead" is the direction in which the records move each column.
     const growth = minus(totalsOf(expected[at]), totalsOf(expected[at - 1] ?? []));
-    const isAhead = changes.length > 0 && changes.every(([column, change]) => change * (growth.get(column) ?? 0) > 0);
+    const signs = changes.map(([column, change]) => Math.sign(change * (growth.get(column) ?? 0)));
+    const isAhead = signs.length > 0 && signs.every((sign) => sign > 0);
     return {
-      direction: isAhead ? "ahead" : "behind",
+      direction: signs.includes(-1) ? "behind" : isAhead ? "ahead" : "aside",
       actual: without(state, expected[at]),
       expected: without(expected[at], state),
     };

@@ -18,6 +18,7 @@ import { driftText } from "./drift.ts";
 import type { Observation } from "./observation.ts";
 
 const MAX_LISTED_IDS = 3;
+const DIRECTIONS = { behind: "is behind", ahead: "is ahead of", aside: "differs from" } as const;
 /** Shortest stall of the machine that may exceed a correct program's timeouts, in ms. */
 const MACHINE_STALL_MS = 3000;
 
@@ -52,7 +53,7 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
     add(
       "lost",
       lost,
-      `${lost.length} of ${counted(inputs.length)} never reached ${output.label}`,
+      `${lost.length} of ${counted(inputs.length)} never reached ${lost.every(({ isInvalid }) => isInvalid) ? `"${options.deadLetter}"` : output.label}`,
       whyLost(trial, observation, lost),
     );
   const mismatched = missing.filter((input) => ledger.isMismatched(input) && !lost.includes(input));
@@ -65,16 +66,20 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
   const late = missing.length - lost.length - mismatched.length;
   if (late > 0) notes.push(`The output of ${counted(late)} came late.`);
 
+  const deadLetters = inputs.filter((input) => ledger.isDeadLetter(input));
   const failsOnDuplicates = trial.expectsExactlyOnce || name === "idle-restart";
   const abortedNote = `That is harmless unless the input is written in transactions; if it is, set ${options.nameOf("transactionalInput")}.`;
   if (drift !== null) {
-    const text = `The state in ${output.label} is ${drift.direction === "ahead" ? "ahead of" : "behind"} that of a run without faults: ${driftText(drift)}`;
+    const text = `The state in ${output.label} ${DIRECTIONS[drift.direction]} that of a run without faults: ${driftText(drift)}`;
     const rows = [
       ...drift.actual.map((row) => `with faults: ${row}`),
       ...drift.expected.map((row) => `without faults: ${row}`),
     ];
-    if (drift.direction === "behind") add("lost", [], text, whyLost(trial, observation, []), rows);
-    else if (name === "poison") notes.push(`${text}. The invalid records may have been counted.`);
+    // The run without faults did not get these records, but a correct program may count them, or store one and give up on it.
+    const extra =
+      name === "poison" || name === "dead-letter-fails" ? "invalid records" : deadLetters.length > 0 && "dead letters";
+    if (drift.direction !== "behind" && extra) notes.push(`${text}. The ${extra} may have been counted.`);
+    else if (drift.direction !== "ahead") add("lost", [], text, whyLost(trial, observation, []), rows);
     else if (name === "aborted-input" && !options.transactionalInput) notes.push(`${text}. ${abortedNote}`);
     else if (name === "aborted-input") add("aborted-read", [], text, whyAbortedRead(trial), rows);
     else if (failsOnDuplicates) add("duplicated", [], text, whyDuplicated(trial, observation, []), rows);
@@ -109,7 +114,6 @@ export function judge(trial: Trial, observation: Observation): ScenarioResult {
     else notes.push(`${text}. ${abortedNote}`);
   }
 
-  const deadLetters = inputs.filter((input) => ledger.isDeadLetter(input));
   if (deadLetters.length > 0) notes.push(`${counted(deadLetters.length)} went to "${options.deadLetter}".`);
 
   const others = [...traffic.topicsWritten].filter(

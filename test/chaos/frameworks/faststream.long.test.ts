@@ -14,6 +14,7 @@ testSamples(
       dependency: `REDIS_URL=redis://${address}/0`,
       outageMs: 7000,
       output: undefined,
+      setup: query("flushall"),
       check: query(variant === "appends" ? "lrange invoices 0 -1" : "smembers invoices"),
     };
   },

@@ -21,7 +21,7 @@ testSamples(
     };
   },
   [
-    { variant: "outbox" },
+    { variant: "outbox", judgedBy: "ids" },
     { variant: "outbox-cursor", options: QUICK, bug: ["kill-during-write", "lost", /committed late/] },
     {
       variant: "outbox-ignores-errors",

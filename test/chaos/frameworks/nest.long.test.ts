@@ -17,7 +17,7 @@ testSamples(
   }),
   [
     { variant: "waits" },
-    { variant: "http-waits", options: HTTP },
+    { variant: "http-waits", options: HTTP, judgedBy: "ids" },
     { variant: "does-not-wait", bug: ["kill-after-commit", "lost", advises("nestjs", "commit-late")] },
     { variant: "does-not-wait", bug: ["send-fails", "lost", advises("nestjs", "check-sends")] },
     {

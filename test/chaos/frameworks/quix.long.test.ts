@@ -23,7 +23,7 @@ testSamples(
     };
   },
   [
-    { variant: "counts-once" },
+    { variant: "counts-once", judgedBy: "state" },
     { variant: "counts-again", bug: ["kill-before-commit", "duplicated", /same transaction as the totals/] },
     {
       variant: "ignores-errors",

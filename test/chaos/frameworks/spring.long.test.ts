@@ -17,7 +17,7 @@ testSamples(
     return {
       command: [...(await javaCommand(join(SERVICES, "SpringLedger.java"), "ledger.SpringLedger", jars)), variant],
       dependency: `SPRING_DATASOURCE_URL=jdbc:postgresql://${address}/postgres?user=postgres`,
-      setup: query("create table invoices (id bigint)"),
+      setup: query("drop table if exists invoices; create table invoices (id bigint)"),
       output: undefined,
       check: query("table invoices"),
     };

@@ -1,5 +1,6 @@
 // Sample programs with kafkajs. The argument selects a variant; test/chaos/javascript.test.ts has the verdicts.
 import { randomUUID } from "node:crypto";
+import { appendFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import kafkajs from "kafkajs";
 
@@ -12,13 +13,16 @@ const producer = kafka.producer({
 const consumer = kafka.consumer({
   groupId: "billing",
   maxWaitTimeInMs: 200,
+  ...(variant === "file-never-retries" && { retry: { retries: 0, restartOnFailure: async () => false } }),
 });
-if (variant !== "stays-alive") consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1));
+if (variant !== "stays-alive" && variant !== "file-never-retries")
+  consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1));
 // This timer stands for a web server.
 setInterval(() => undefined, 60_000);
 
 async function send({ key, value }, sender = producer) {
   if (!variant.startsWith("copies") && !String(value).startsWith('{"id"')) return;
+  if (variant.startsWith("file")) return appendFileSync("ledger.txt", `${value}\n`);
   try {
     await sender.send({ topic: "invoices", messages: [{ key, value }] });
   } catch (error) {
