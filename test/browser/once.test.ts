@@ -172,15 +172,18 @@ test("without any response, the page says that the outcome is unknown, and anoth
   assert.deepEqual(await valuesOf(topic), ["one"]);
 });
 
-test("deleting all records empties the list behind the dialog", async () => {
-  await makeGroup("emptied", 0);
-  const page = await stage.visit("topics?topic=emptied&tab=messages");
-  await page.locator(".record").first().waitFor();
-  await page.getByRole("button", { name: /^Delete records/ }).click();
-  const dialog = page.getByRole("dialog");
-  await dialog.getByLabel(/name/i).fill("emptied");
-  await dialog.locator("[type=submit]").click();
-  await expect(page.locator(".record")).toHaveCount(0);
+test("deleting all records empties the list, a search's results and the open record", async () => {
+  for (const [topic, view] of Object.entries({ emptied: "", searched: "&q=a&search=yes&record=0-49" })) {
+    await makeGroup(topic, 0);
+    const page = await stage.visit(`topics?topic=${topic}&tab=messages${view}`);
+    await page.locator(".record").first().waitFor();
+    await page.getByRole("button", { name: /^Delete records/ }).click();
+    const dialog = page.getByRole("dialog", { name: /^Delete/ });
+    await dialog.getByLabel("Type the topic's name to confirm").fill(topic);
+    await button(page, "Delete records").click();
+    await dialog.waitFor({ state: "detached" });
+    await expect(page.locator(".record, .record-part")).toHaveCount(0);
+  }
 });
 
 test("links keep the names of topics that look like numbers or JSON", async () => {

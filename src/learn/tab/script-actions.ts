@@ -69,6 +69,7 @@ export function actionText({ path, body }: Command): string {
     default:
       if (path.endsWith("/config")) return `set ${key} to ${value}`;
       if (path.endsWith("/delete")) return `deleted ${typed}`;
+      if (path.endsWith("/undo-reset")) return "undid a reset of a group's offsets";
       return path.endsWith("/reset") ? "moved the committed offset of a group" : path.replace("/api/", "");
   }
 }

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useMemo, useRef, useState } from "react";
 import { undecidedLines } from "../../../admin/search/verdict";
 import { countCommitted, describeLoaded, describeSearch, describeUncommitted, isEverything } from "../../read-summary";
 import { isTruncated } from "../../record-search";
@@ -70,7 +70,13 @@ export function MessagesTab({
   );
   const records = isLive ? live.records : page.records;
   const filtered = useFilter(isLive ? { ...filter, until: undefined } : filter, records);
-  const shown = scan?.found ?? filtered.shown;
+  const found = scan?.found ?? filtered.shown;
+  const starts = useMemo(() => new Map(partitions.map((each) => [each.partition, each.start])), [partitions]);
+  // A search and the live tail keep their records, even if these have been deleted since.
+  const shown = useMemo(() => {
+    const kept = found.filter((each) => each.offset >= (starts.get(each.partition) ?? 0));
+    return kept.length === found.length ? found : kept;
+  }, [found, starts]);
   const notes = scan === null ? filtered.notes : undecidedLines(scan.undecided ?? []);
   const fromError = isLive ? null : findFieldError(page.error, "offset", "time");
   const isPaged = !isLive && scan === null;
@@ -248,6 +254,7 @@ export function MessagesTab({
                 topic={topic}
                 id={search.record}
                 listed={shown}
+                starts={starts}
                 onOpen={open}
                 onResend={readOnly ? null : setResent}
                 onClose={close}

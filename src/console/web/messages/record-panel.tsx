@@ -22,6 +22,8 @@ interface RecordPanelProps {
   readonly id: string;
   /** Records in the list. If the record is not among them, the panel fetches it. */
   readonly listed: readonly Message[];
+  /** Log start offset of each partition; −1 if unknown. */
+  readonly starts: ReadonlyMap<number, number>;
   onOpen(record: Message): void;
   /** Null if the console is read-only. */
   readonly onResend: ((record: Message) => void) | null;
@@ -29,16 +31,17 @@ interface RecordPanelProps {
 }
 
 /** Shows one record in full: its headers, key and value. */
-export function RecordPanel({ topic, id, listed, onOpen, onResend, onClose }: RecordPanelProps) {
+export function RecordPanel({ topic, id, listed, starts, onOpen, onResend, onClose }: RecordPanelProps) {
   const [partition, offset = ""] = id.split("-");
   const formats = useContext(FormatsContext);
+  const isDeleted = Number(offset) < (starts.get(Number(partition)) ?? 0);
   const index = listed.findIndex((each) => recordId(each) === id);
   const {
     data: record,
     error,
     isPending,
   } = useQuery({
-    queryKey: ["record", topic, id],
+    queryKey: ["record", topic, id, isDeleted],
     queryFn: () => fetchRecord(topic, partition, offset, formats),
     initialData: () => listed[index],
     staleTime: Number.POSITIVE_INFINITY,
