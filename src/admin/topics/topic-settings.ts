@@ -33,6 +33,15 @@ export async function expectedPartitions(admin: Admin, topic: string): Promise<n
   return Number((await configsOf(admin, await anyBroker(admin)))?.get("num.partitions")) || null;
 }
 
+/** Returns the size of the largest batch that a topic takes, or would take; null if the user may not describe that. */
+export async function batchLimit(admin: Admin, topic: string): Promise<{ maxBytes: number; limitName: string } | null> {
+  const exists = await topicExists(admin, topic);
+  const resource: Resource = exists ? { type: "topic", name: topic } : await anyBroker(admin);
+  const [name, owner] = exists ? ["max.message.bytes", topic] : ["message.max.bytes", `broker ${resource.name}`];
+  const maxBytes = Number((await configsOf(admin, resource))?.get(name));
+  return maxBytes > 0 ? { maxBytes, limitName: `${name} of ${owner}` } : null;
+}
+
 async function anyBroker(admin: Admin): Promise<Resource> {
   const [{ nodeId }] = (await admin.metadata([])).brokers;
   return { type: "broker", name: String(nodeId) };

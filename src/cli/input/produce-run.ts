@@ -1,13 +1,13 @@
 import { requireTopicRight } from "../../admin/access/topic-rights.ts";
 import type { Admin } from "../../admin/admin.ts";
 import { recordPorts } from "../../admin/client/record-ports.ts";
-import { describeConfigs, type Resource } from "../../admin/configs.ts";
 import { topicExists } from "../../admin/lookups.ts";
 import type { PlacedRecord } from "../../admin/records/key-placement.ts";
 import type { ProducerTransaction } from "../../admin/records/producer-transaction.ts";
 import { RecordSender, type SentBatch } from "../../admin/records/record-sender.ts";
 import type { RecordSchemas } from "../../admin/registry/record-encoder.ts";
 import { parseAssignment } from "../../admin/topics/assignments.ts";
+import { batchLimit } from "../../admin/topics/topic-settings.ts";
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { Failure } from "../../runtime/failure.ts";
@@ -291,28 +291,7 @@ async function lineLimit(
   { compression, input, schema }: ProduceOptions,
 ): Promise<LineLimits> {
   if (compression !== "none" || input !== "text" || schema !== undefined) return REQUEST_LIMIT;
-  const topicMax = await readNumericConfig(admin, { type: "topic", name: topic }, "max.message.bytes");
-  if (topicMax !== null) return { maxBytes: topicMax, limitName: `max.message.bytes of ${topic}` };
-  // The topic does not exist yet, so the brokers' default limit will apply.
-  const [{ nodeId }] = (await admin.metadata([])).brokers;
-  const brokerMax = await readNumericConfig(admin, { type: "broker", name: String(nodeId) }, "message.max.bytes");
-  return brokerMax === null
-    ? REQUEST_LIMIT
-    : { maxBytes: brokerMax, limitName: `message.max.bytes of broker ${nodeId}` };
-}
-
-/**
- * Returns the value of a config; null if it does not exist or the user is not authorized to read
- * it.
- */
-async function readNumericConfig(admin: Admin, resource: Resource, name: string): Promise<number | null> {
-  try {
-    const value = Number((await describeConfigs(admin, resource)).find((config) => config.name === name)?.value);
-    return value > 0 ? value : null;
-  } catch (error) {
-    if (error instanceof Failure) return null;
-    throw error;
-  }
+  return (await batchLimit(admin, topic)) ?? REQUEST_LIMIT;
 }
 
 /**

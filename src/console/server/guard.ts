@@ -2,10 +2,11 @@ import { createHash } from "node:crypto";
 import type { HttpBindings } from "@hono/node-server";
 import type { Context, MiddlewareHandler } from "hono";
 import { getCookie, setCookie } from "hono/cookie";
+import { isSameSecret } from "../../runtime/http/same-secret.ts";
 import { PAGE_KEY_FRAGMENT, PAGE_KEY_HEADER, PAGE_KEY_PARAMETER, PAGE_KEY_SEPARATOR } from "../page-key.ts";
 import { CLUSTERS_PATH } from "../shapes.ts";
 import { isFromOtherUser } from "./socket-owner.ts";
-import { derivedSecret, isSameSecret, redeemTicket } from "./token-secrets.ts";
+import { derivedSecret, redeemTicket } from "./token-secrets.ts";
 
 export const SIGN_IN_PATH = "/sign-in";
 

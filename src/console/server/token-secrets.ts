@@ -1,7 +1,7 @@
 // What a console derives from its token, so that the token itself stays out of cookies and of a browser's arguments.
 
 import { createHmac, randomBytes } from "node:crypto";
-import { constantTimeEquals } from "../../core/protocol/sasl/constant-time.ts";
+import { isSameSecret } from "../../runtime/http/same-secret.ts";
 import { wallMs } from "../../runtime/time/real-time.ts";
 
 const TICKET_MS = 120_000;
@@ -11,10 +11,6 @@ const usedTickets = new Set<string>();
 
 export function derivedSecret(token: string, purpose: string): string {
   return createHmac("sha256", token).update(purpose).digest("base64url");
-}
-
-export function isSameSecret(offered: string | undefined, secret: string): boolean {
-  return constantTimeEquals(Buffer.from(offered ?? ""), Buffer.from(secret));
 }
 
 /** Returns a console's address with a ticket in place of its token, if any. The ticket works once, and only briefly. */

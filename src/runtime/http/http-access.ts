@@ -1,4 +1,3 @@
-import { hash, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage, Server } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { isLoopback, javaAddress, plainAddress } from "../../core/base/network-address.ts";
@@ -18,6 +17,7 @@ import { RegistryError } from "../../registry/errors.ts";
 import { Logins } from "../../registry/logins.ts";
 import type { TlsContexts } from "../network/tls-contexts.ts";
 import { acceptTls } from "./optional-tls.ts";
+import { isSameSecret } from "./same-secret.ts";
 import { UNRESTRICTED, type Viewer, viewerOf } from "./viewer.ts";
 
 /** Name of the port in the audit log. */
@@ -139,6 +139,5 @@ export function isPrivate({ socket }: IncomingMessage): boolean {
 }
 
 export function hasBearerToken({ headers }: IncomingMessage, token: string): boolean {
-  const given = /^Bearer +(\S+)$/i.exec(headers.authorization ?? "")?.[1] ?? "";
-  return timingSafeEqual(hash("sha256", given, "buffer"), hash("sha256", token, "buffer"));
+  return isSameSecret(/^Bearer +(\S+)$/i.exec(headers.authorization ?? "")?.[1], token);
 }
