@@ -16,7 +16,7 @@ const SUBJECTS = {
   "Storage and syncs": [10, 11, 15, 21, 23, 27, 49, 65, 72, 88],
   "Damage and repair": [14, 34, 35, 55, 66, 67],
   "Retention, compaction and the undo": [51, 70, 71, 77, 93],
-  "Backups and tiered storage": [41, 48, 52, 53, 61, 98, 99],
+  "Backups and tiered storage": [41, 48, 52, 53, 61, 98, 99, 114],
   "Topics, groups and dead letters": [6, 26, 30, 33, 68, 79],
   "Memory and speed": [25, 28, 89, 94, 106, 109],
   Security: [31, 32, 40, 100, 101, 113],

@@ -41,8 +41,8 @@ export function roundGrowth(): Promise<{ timeRatio: number; heapGrowthMb: number
         const before = process.cpuUsage();
         while (writer.next <= last) {
           await sender.send([{ key: null, value: Buffer.alloc(100) }]);
-          await writer.write(false);
-          await standby.advance(await rounds.read(writer.next - 1));
+          const round = await writer.write(false);
+          if (round !== null) await standby.advance(await rounds.read(round));
         }
         const { user, system } = process.cpuUsage(before);
         collectGarbage();

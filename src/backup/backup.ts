@@ -67,6 +67,7 @@ export class Backup extends SavedCluster<Manifest> {
   /** Opens a backup, by default the newest. */
   static async open(store: BackupStore, id?: number, topics: readonly string[] = []): Promise<Backup> {
     const repository = await Repository.open(store);
+    if (id !== undefined) await repository.requireId(id);
     const manifest = await repository.choose(id);
     const image = await repository.image(manifest);
     requireRestorable(image);

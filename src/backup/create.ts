@@ -14,10 +14,12 @@ import { isCompacted } from "./early-deletions.ts";
 import { History, listText } from "./history.ts";
 import { ObjectFiles } from "./object-files.ts";
 import { inParallel } from "./parallel.ts";
-import { Damage } from "./repository.ts";
+import { Damage, ownerOfFiles, Repository } from "./repository.ts";
 import { type Removal, RepositoryWriter } from "./repository-writer.ts";
 import { requireRestorable } from "./restored-records.ts";
 import { unrecordedText } from "./room.ts";
+import { endOf } from "./rounds/round.ts";
+import { Timeline } from "./rounds/timeline.ts";
 import { type BackupStore, PlaceFull } from "./store.ts";
 
 const MAX_PASSES = 20;
@@ -52,6 +54,9 @@ export interface CreatedBackup {
   readonly removals: readonly Removal[];
 }
 
+/** A cut, and the `after` of a backup that ends there. */
+type OrderedCut = Cut & { readonly after: string };
+
 /**
  * Adds a backup of a running cluster to a store. If it fails, the earlier backups are unchanged. Remote records that
  * cannot be read do not fail it, but are listed in the manifest's `missing`. A partition without a leader keeps its
@@ -65,7 +70,8 @@ export async function createBackup(
   const unlock = await store.lock();
   try {
     const source = options.source ?? new Cutter(admin);
-    const cut = await source.take();
+    const take = async (): Promise<OrderedCut> => ({ after: await lastRoundIn(store), ...(await source.take()) });
+    const cut = await take();
     const unused = { kind: "unused", nowMs: cut.earliestMs, takenAt: cut.takenAt } as const;
     // A backup that is refused must not claim the store for its cluster.
     requireRestorable(cut.image);
@@ -74,7 +80,7 @@ export async function createBackup(
     const attempt = async (writer: RepositoryWriter, isRepair = false): Promise<CreatedBackup> => {
       const history = await History.read(writer.repository);
       await history.requireSameCluster(cut);
-      const add = (): ReturnType<typeof addBackup> => addBackup(admin, writer, history, cut, { ...options, source });
+      const add = (): ReturnType<typeof addBackup> => addBackup(admin, writer, history, cut, { ...options, take });
       if (options.isBase) return { ...(await add()), removals: [] };
       // A killed backup may have left objects behind, whose space this one needs.
       const before = await writer.remove(unused);
@@ -106,12 +112,18 @@ export async function createBackup(
   }
 }
 
+async function lastRoundIn(store: BackupStore): Promise<string> {
+  if ((await ownerOfFiles(store)) === null) return "";
+  const chain = (await Timeline.read(await Repository.open(store))).chains.at(-1);
+  return chain === undefined ? "" : endOf(chain);
+}
+
 async function addBackup(
   admin: Admin,
   writer: RepositoryWriter,
   history: History,
-  firstCut: Cut,
-  options: CreateOptions & { readonly source: CutSource },
+  firstCut: OrderedCut,
+  options: CreateOptions & { take(): Promise<OrderedCut> },
 ): Promise<Omit<CreatedBackup, "removals">> {
   let copiedBytes = 0;
   const files = await writer.openObjects();
@@ -135,7 +147,7 @@ async function addBackup(
   const { damaged, to: readBackTo } = await history.readBack(files, firstCut, options);
   const earlier = history.logs(files, options.full !== true);
   const { lanes = 1 } = writer.repository.store;
-  const { cut, copies } = await copyLogs(context, { source: options.source, lanes }, firstCut, earlier);
+  const { cut, copies } = await copyLogs(context, { take: options.take, lanes }, firstCut, earlier);
   await history.requireSameCluster(cut);
   const lost = new Map<number, string[]>();
   const addLost = (id: number, what: string): void => void lost.set(id, [...(lost.get(id) ?? []), what]);
@@ -164,6 +176,7 @@ async function addBackup(
     id: history.nextId,
     release: RELEASE,
     takenAt: cut.takenAt,
+    after: cut.after,
     clusterId: cut.clusterId,
     restoredClusterId: newUuid(),
     lacksUsers: cut.lacksUsers,
@@ -206,10 +219,10 @@ function carriedForward(name: LogName, earlier: EarlierLog | undefined): SavedLo
  */
 async function copyLogs(
   context: CopyContext,
-  { source, lanes }: { readonly source: CutSource; readonly lanes: number },
-  firstCut: Cut,
+  { take, lanes }: { take(): Promise<OrderedCut>; readonly lanes: number },
+  firstCut: OrderedCut,
   earlier: ReadonlyMap<string, readonly EarlierLog[]>,
-): Promise<{ cut: Cut; copies: LogCopy[] }> {
+): Promise<{ cut: OrderedCut; copies: LogCopy[] }> {
   const started = new Map<string, LogCopy>();
   const buffers = Array.from({ length: lanes }, () => new Uint8Array(CHUNK_BYTES));
   const copyOf = (log: CutLog): LogCopy => {
@@ -247,7 +260,7 @@ async function copyLogs(
         "Check `holdfast status`, and try again.",
       );
     await context.admin.runtime.pause((pass - 1) * PASS_PAUSE_MS);
-    cut = await source.take();
+    cut = await take();
     if (cut.clusterId !== firstCut.clusterId) throw new Failure("The cluster was replaced during the backup.");
     requireRestorable(cut.image);
   }

@@ -12,7 +12,7 @@ import { Failure, messageOf } from "../runtime/failure.ts";
 import { DirectoryObjects, unless } from "../runtime/objects/directory-objects.ts";
 import { clearInterval, setInterval } from "../runtime/time/real-time.ts";
 import { ObjectBackups } from "./object-backups.ts";
-import { ownerOfManifests } from "./repository.ts";
+import { ownerOfFiles } from "./repository.ts";
 import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, MANIFESTS, PlaceFull, PlaceGone, STAMP } from "./store.ts";
 
 const NETWORK_NAMESPACE = "/proc/self/ns/net";
@@ -82,7 +82,7 @@ export class DirectoryStore extends ObjectBackups<DirectoryObjects> {
 
   private async hasManifests(names: readonly string[]): Promise<boolean> {
     const isFolder = names.includes(MANIFESTS) && statSync(join(this.location, MANIFESTS)).isDirectory();
-    return isFolder && (await ownerOfManifests(this)) !== null;
+    return isFolder && (await ownerOfFiles(this)) !== null;
   }
 
   /** Excludes writers on other machines and in other containers, which do not see `lock`. */

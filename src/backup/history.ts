@@ -6,15 +6,15 @@ import { nameOf } from "../core/base/topic-partition.ts";
 import { REMOTE_METADATA_TOPIC } from "../core/config/tiered-storage.ts";
 import type { MetadataImage } from "../core/metadata/image.ts";
 import { Failure } from "../runtime/failure.ts";
+import { liveIn, nextIdIn } from "./catalogue/catalogue.ts";
 import { findEarlyDeletions } from "./early-deletions.ts";
 import { type ObjectFiles, objectName } from "./object-files.ts";
 import { inParallel } from "./parallel.ts";
 import { nextToRead, type Pace, shareToRead } from "./read-back.ts";
 import type { Repository } from "./repository.ts";
+import { MAX_TIME_MS } from "./rounds/round.ts";
 
 const MAX_NAMED = 5;
-/** The last time that a `Date` can hold, in ms since 1970. */
-export const MAX_TIME_MS = 8.64e15;
 
 /** A cluster as one backup saw it. */
 interface State {
@@ -27,19 +27,22 @@ interface State {
 /** The earlier backups of a repository, with which a new one is compared. */
 export class History {
   private readonly repository: Repository;
+  readonly nextId: number;
   private readonly ids: readonly number[];
   /** The newest intact manifests, oldest first. */
   private readonly manifests: readonly Manifest[];
 
-  private constructor(repository: Repository, ids: readonly number[], manifests: readonly Manifest[]) {
+  private constructor(repository: Repository, ids: readonly number[], nextId: number, manifests: readonly Manifest[]) {
     this.repository = repository;
     this.ids = ids;
+    this.nextId = nextId;
     this.manifests = manifests;
   }
 
   /** Reads back to a backup that has all remote records and has recorded the earlier losses. */
   static async read(repository: Repository): Promise<History> {
-    const ids = await repository.ids();
+    const catalogue = await repository.catalogue.read();
+    const ids = liveIn(catalogue).map(({ id }) => id);
     const manifests: Manifest[] = [];
     for (const id of ids.toReversed()) {
       const manifest = await repository.manifest(id);
@@ -48,15 +51,11 @@ export class History {
       if (manifests[0]?.losses === undefined || isComplete) manifests.unshift(manifest);
       if (manifest.losses !== undefined && isComplete) break;
     }
-    return new History(repository, ids, manifests);
+    return new History(repository, ids, nextIdIn(catalogue), manifests);
   }
 
   get highestProducerId(): number {
     return this.manifests.at(-1)?.highestProducerId ?? -1;
-  }
-
-  get nextId(): number {
-    return (this.ids.at(-1) ?? 0) + 1;
   }
 
   /** Throws a `Failure` if the cluster has nothing but its id in common with that of the newest backup. */

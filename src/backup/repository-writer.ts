@@ -2,9 +2,11 @@ import { randomUUID } from "node:crypto";
 import { encodeManifest, type Manifest, objectsOf } from "../admin/backup/manifest.ts";
 import { assert } from "../core/base/assert.ts";
 import { Failure } from "../runtime/failure.ts";
+import { type Catalogue, type Entry, liveIn, merged, nextIdIn } from "./catalogue/catalogue.ts";
+import { stampOf } from "./catalogue/stamp.ts";
 import { ObjectFiles, objectName } from "./object-files.ts";
 import { inParallel } from "./parallel.ts";
-import { manifestName, ownerOfManifests, Repository, stampOf } from "./repository.ts";
+import { ownerOfFiles, Repository } from "./repository.ts";
 import {
   type Candidate,
   type Kept,
@@ -14,15 +16,15 @@ import {
   SINGLE_BACKUPS,
 } from "./rotation.ts";
 import { type Expiry, expiryScope, unusedRounds } from "./rounds/expiry.ts";
-import { baseOfChain, type Chain, chainName } from "./rounds/round.ts";
+import { MAX_TIME_MS } from "./rounds/round.ts";
 import { Timeline } from "./rounds/timeline.ts";
-import { type BackupStore, FULL_ADVICE, fits, PlaceFull, RESERVE, RETIRED, STAMP } from "./store.ts";
+import { type BackupStore, chainName, FULL_ADVICE, fits, manifestName, PlaceFull, RESERVE, STAMP } from "./store.ts";
 
 /** The object that names the latest writer. A writer that was paused beyond its lease finds another name there. */
 const WRITER = ".latest-writer";
 /** Number of objects that are removed after each check that no other writer has started. */
 const OBJECTS_PER_CHECK = 100;
-/** Time for which retired objects stay, because a restore may still be reading them, in ms. */
+/** Time for which the files of a removed backup stay, because a restore may still be reading them, in ms. */
 export const GRACE_MS = 86_400_000;
 
 export type RemovalReason = {
@@ -76,11 +78,11 @@ export class RepositoryWriter {
     clusterId: string,
     work: (writer: RepositoryWriter) => Promise<R>,
   ): Promise<R> {
-    if ((await store.get(STAMP)) === null && (await ownerOfManifests(store)) === null)
-      await store.put(STAMP, Buffer.from(`${stampOf(clusterId)}\n`));
+    const isNew = (await store.get(STAMP)) === null && (await ownerOfFiles(store)) === null;
+    if (isNew) await store.put(STAMP, stampOf(clusterId));
     const writer = new RepositoryWriter(await Repository.open(store));
     requireOwner(writer.repository, clusterId);
-    if (writer.repository.lacksStamp) await fits(writer.record(await writer.repository.ids()));
+    if (isNew) await writer.repository.catalogue.record();
     await writer.becomeLatest();
     try {
       return await work(writer);
@@ -107,15 +109,15 @@ export class RepositoryWriter {
 
   async commit(manifest: Manifest): Promise<void> {
     const { repository } = this;
-    const ids = await repository.ids();
+    const { id, takenAt, after } = manifest;
     const files = await ObjectFiles.list(this.store);
-    if (!files.hasAll(manifest) || ids.includes(manifest.id)) throw this.raceFailure();
+    if (!files.hasAll(manifest) || id < nextIdIn(await repository.catalogue.read())) throw this.raceFailure();
     await this.requireLatest();
-    const [name, bytes] = [manifestName(manifest.id), encodeManifest(manifest)];
+    const [name, bytes] = [manifestName(id), encodeManifest(manifest)];
     await this.store.putNew(name, bytes);
     // If the request was delayed beyond the lease, another backup may have taken the number.
     if (Buffer.compare((await this.store.get(name)) ?? new Uint8Array(0), bytes) !== 0) throw this.raceFailure();
-    await this.record([...ids, manifest.id]);
+    await repository.catalogue.record({ backups: [{ id, takenAt, after }] });
   }
 
   /**
@@ -126,11 +128,10 @@ export class RepositoryWriter {
     const { repository, store } = this;
     // The objects are listed first, so that the manifests of all that are in use can be read afterwards.
     const files = await ObjectFiles.list(store);
-    const ids = (await repository.ids()).filter((id) => !reason.unrecorded?.includes(id));
-    const graceFromMs = reason.kind === "request" || reason.isFull ? Number.POSITIVE_INFINITY : reason.nowMs;
-    const { spared, expired, bases } = await this.retired(graceFromMs);
-    const timeline = await Timeline.read(repository, bases);
-    const newestBase = timeline.head.round?.chain.base ?? 0;
+    const timeline = await Timeline.read(repository);
+    const { unrecorded = [] } = reason;
+    const ids = liveIn(timeline.catalogue).flatMap(({ id }) => (unrecorded.includes(id) ? [] : id));
+    const newestBase = timeline.chains.at(-1)?.base ?? 0;
     let plan: Pick<Removal, "backups" | "kept"> = { backups: [], kept: [] };
     if (reason.kind === "request") plan = { backups: ids.filter((id) => id === reason.id), kept: [] };
     if (reason.kind === "rotation") plan = await this.checkedRotation(ids, files, reason.keep, SINGLE_BACKUPS);
@@ -141,40 +142,39 @@ export class RepositoryWriter {
         `Backup ${newestBase} is the base of the newest moments.`,
         "It can be removed once `holdfast backup run` has made the next base.",
       );
-    const remaining = ids.filter((id) => !backups.includes(id));
+    assert(
+      reason.kind === "request" || !backups.includes(ids.at(-1) ?? 0),
+      "only a request may remove the last backup",
+    );
+    const nowMs = reason.kind === "request" || reason.isFull ? MAX_TIME_MS : Math.round(reason.nowMs);
+    const removedAt = nowMs === MAX_TIME_MS ? 0 : Math.max(nowMs, reason.takenAt ?? 0);
+    const facts = removalFacts(timeline.catalogue, [...backups, ...unrecorded], removedAt);
+    const { backups: entries } = merged(timeline.catalogue, facts);
+    const swept = entries.flatMap(({ id, removedAt = MAX_TIME_MS }) =>
+      removedAt + GRACE_MS <= nowMs && id !== newestBase ? id : [],
+    );
     const unused = new Map(files.sizes);
-    for (const id of remaining.toReversed()) {
+    for (const { id, removedAt } of entries.filter(({ id }) => !swept.includes(id)).toReversed()) {
       if (unused.size === 0) break;
       const manifest = await repository.manifest(id);
       if (manifest !== null) for (const object of objectsOf(manifest)) unused.delete(objectName(object));
-      else if (reason.kind !== "request" || id === newestBase || !(await this.mayBeUnrecorded(id, ids))) unused.clear();
+      else if (id === newestBase || (removedAt === undefined && !(await this.mayBeUnrecorded(id, ids, reason))))
+        unused.clear();
     }
-    let isRecorded = !reason.unrecorded?.length;
-    if (backups.length > 0) {
-      assert(reason.kind === "request" || remaining.length > 0, "only a request may remove the last backup");
+    let isRecorded = facts.backups.length === 0;
+    if (!isRecorded) {
       await this.requireLatest();
-      const retiredMs = Math.max(graceFromMs, reason.takenAt ?? 0);
-      if (Number.isFinite(retiredMs) && !(await fits(this.retire(backups, unused, retiredMs, spared))))
-        return this.remove({ ...reason, isFull: true });
-      isRecorded = await fits(this.record(remaining));
-      await store.remove(backups.map(manifestName));
+      isRecorded = await fits(repository.catalogue.record(facts));
+      if (!isRecorded && removedAt > 0) return this.remove({ ...reason, isFull: true });
     }
-    for (const name of spared) unused.delete(name);
-    // A damaged summary may need any round.
-    const chains = (timeline.damaged.length > 0 ? [] : timeline.chains).filter(
-      ({ base }) => base < newestBase && !remaining.includes(base) && !spared.has(chainName(base)),
-    );
-    for (const [name, size] of await unusedRounds(timeline, chains)) unused.set(name, size);
-    await this.removeObjects([...unused.keys()].flatMap((name) => files.filesOf(name)));
-    // Without its summary, the rounds of a chain that outlasted a later base would count as that base's lost rounds.
-    const hasOutlasted = (chain: Chain): boolean =>
-      timeline.chains.some(({ base, last }) => base > chain.base && last < chain.last && remaining.includes(base));
-    const summaries = chains.filter((chain) => !hasOutlasted(chain)).map(({ base }) => chainName(base));
-    await this.removeObjects([...summaries, ...expired]);
+    await this.removeObjects(swept.map(manifestName));
+    for (const [name, size] of await unusedRounds(timeline, swept)) unused.set(name, size);
+    const summaries = timeline.chains.flatMap(({ base }) => (swept.includes(base) ? chainName(base) : []));
+    await this.removeObjects([...[...unused.keys()].flatMap((name) => files.filesOf(name)), ...summaries]);
     const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
-    if (this.unnamedBefore !== null || !isRecorded) {
+    if (swept.length > 0) isRecorded = (await fits(repository.catalogue.record(facts, swept))) || isRecorded;
+    if (this.unnamedBefore !== null) {
       await this.requireLatest();
-      isRecorded ||= await fits(this.record(remaining));
       await this.becomeLatest();
     }
     return {
@@ -183,13 +183,14 @@ export class RepositoryWriter {
       objects: unused.size,
       bytes,
       kept,
-      ...(!isRecorded && { isUnrecorded: true }),
+      ...(!isRecorded && backups.length + unrecorded.length > 0 && { isUnrecorded: true }),
     };
   }
 
   /** Returns whether a backup looks like one whose removal this full place could not record. */
-  private async mayBeUnrecorded(id: number, ids: readonly number[]): Promise<boolean> {
-    return this.unnamedBefore !== null && id !== ids.at(-1) && (await this.store.get(manifestName(id))) === null;
+  private async mayBeUnrecorded(id: number, ids: readonly number[], { kind }: RemovalReason): Promise<boolean> {
+    const isPossible = kind === "request" && this.unnamedBefore !== null && id !== ids.at(-1);
+    return isPossible && (await this.store.get(manifestName(id))) === null;
   }
 
   private async removeObjects(names: readonly string[]): Promise<void> {
@@ -201,36 +202,6 @@ export class RepositoryWriter {
       await this.requireLatest();
       await store.remove(group);
     });
-  }
-
-  /** Lists the objects that only these backups need, and adds their names to `spared`. */
-  private async retire(
-    ids: readonly number[],
-    unused: ReadonlyMap<string, number>,
-    nowMs: number,
-    spared: Set<string>,
-  ): Promise<void> {
-    const names = new Set<string>();
-    for (const id of ids) {
-      const manifest = await this.repository.choose(id);
-      for (const name of objectsOf(manifest).map(objectName)) if (unused.has(name)) names.add(name);
-      // The summary stands for its rounds.
-      if (manifest.isBase) names.add(chainName(id));
-    }
-    if (names.size > 0)
-      await this.store.put(`${RETIRED}/${Math.round(nowMs)}-${ids[0]}.txt`, Buffer.from([...names].join("\n")));
-    for (const name of names) spared.add(name);
-  }
-
-  /** Returns the retired objects that must stay, the lists whose time is over, and the bases that any list names. */
-  private async retired(nowMs: number): Promise<{ spared: Set<string>; expired: string[]; bases: number[] }> {
-    const lists = [...(await this.repository.retiredLists())];
-    const isOver = (list: string): boolean => Number(/\/(\d+)-\d+\.txt$/.exec(list)?.[1]) + GRACE_MS <= nowMs;
-    return {
-      spared: new Set(lists.flatMap(([list, names]) => (isOver(list) ? [] : names))),
-      expired: lists.map(([list]) => list).filter(isOver),
-      bases: lists.flatMap(([, names]) => names.flatMap((name) => baseOfChain(name) ?? [])),
-    };
   }
 
   /**
@@ -276,17 +247,13 @@ export class RepositoryWriter {
     return candidates;
   }
 
-  private record(ids: readonly number[]): Promise<void> {
-    return this.store.put(STAMP, Buffer.from(`${stampOf(this.repository.clusterId, ids)}\n`));
-  }
-
   /** Stores this writer's name. If that does not fit, removing the previous name stops its writer just as well. */
   private async becomeLatest(): Promise<void> {
     const { store, repository } = this;
     this.unnamedBefore = null;
     if (await fits(store.put(WRITER, Buffer.from(this.name)))) return;
     await store.remove([WRITER]);
-    this.unnamedBefore = ((await repository.ids()).at(-1) ?? 0) + 1;
+    this.unnamedBefore = nextIdIn(await repository.catalogue.read());
   }
 
   private async isLatest(): Promise<boolean> {
@@ -304,6 +271,27 @@ export class RepositoryWriter {
   private raceFailure(): Failure {
     return new Failure(`Another program changed ${this.store.location} in the meantime.`, "Try again.");
   }
+}
+
+/**
+ * Returns the facts that remove `ids` at a time. An earlier removal with a later date was made under a clock that was
+ * ahead, so its day of grace begins now too.
+ */
+function removalFacts({ backups }: Catalogue, ids: readonly number[], removedAt: number): Catalogue {
+  const isAffected = (entry: Entry): boolean =>
+    ids.includes(entry.id) || (removedAt > 0 && (entry.removedAt ?? 0) > removedAt);
+  const removed = backups
+    .filter(({ id }) => ids.includes(id))
+    .map(({ id, takenAt, chain }) => {
+      const times = [takenAt ?? [], ...(chain?.spans ?? []).map(({ from, to }) => [from, to])].flat();
+      return {
+        first: id,
+        last: id,
+        from: takenAt === undefined ? 0 : Math.min(...times),
+        to: times.length === 0 ? MAX_TIME_MS : Math.max(...times),
+      };
+    });
+  return { backups: backups.filter(isAffected).map(({ id }) => ({ id, removedAt })), removed };
 }
 
 /** Removes one backup, even a damaged one or one that a rotation would keep. */

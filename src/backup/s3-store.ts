@@ -5,7 +5,7 @@ import { S3Error } from "../runtime/objects/s3-errors.ts";
 import { S3Objects } from "../runtime/objects/s3-objects.ts";
 import { clearInterval, monotonicNs, setInterval } from "../runtime/time/real-time.ts";
 import { ObjectBackups, PLAIN_NAME } from "./object-backups.ts";
-import { ownerOfManifests } from "./repository.ts";
+import { ownerOfFiles } from "./repository.ts";
 import { FULL_ADVICE, fits, LEASE_MS, LEASE_PREFIX, PlaceFull, PlaceRefuses, STAMP } from "./store.ts";
 
 /** Time after which rejected credentials are final, although each rejection has them read again. */
@@ -55,7 +55,7 @@ export class S3Store extends ObjectBackups<S3Objects> {
     const objects = await this.at("", () => client.list(prefix, 1000));
     // S3's own console marks an empty folder with an object of the folder's name.
     const foreign = objects.find(({ name }) => name !== "" && !name.startsWith("."));
-    if (foreign === undefined || (await this.get(STAMP)) !== null || (await ownerOfManifests(this)) !== null) return;
+    if (foreign === undefined || (await this.get(STAMP)) !== null || (await ownerOfFiles(this)) !== null) return;
     throw new Failure(
       `${this.location} is not a place for backups: it contains ${foreign.name}, but no ${STAMP}.`,
       "Choose a prefix that is not in use.",

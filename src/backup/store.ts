@@ -51,7 +51,9 @@ export const MANIFESTS = "backups";
 export const OBJECTS = "objects";
 /** The folder with the new copies of damaged or lost objects. */
 export const REPAIRS = "repairs";
-/** The folder with the lists of objects whose backups were rotated out. Each list is named after its time. */
+export const CATALOGUE = "catalogue";
+/** The folders in which format 1 has its chains' summaries, and the lists of objects whose backups were rotated out. */
+export const CHAINS = "chains";
 export const RETIRED = "retired";
 /** The object that marks a place as Holdfast's. It is written first. */
 export const STAMP = "holdfast-backup.json";
@@ -60,3 +62,16 @@ export const RESERVE = ".reserve";
 export const LEASE_PREFIX = ".writer-";
 /** Age at which the lease of a writer on another machine is ignored, in ms. */
 export const LEASE_MS = 60_000;
+
+export function manifestName(id: number): string {
+  return `${MANIFESTS}/${String(id).padStart(6, "0")}.json`;
+}
+
+/** Reverses `manifestName`. Returns null for any other object. */
+export function manifestIdOf(name: string): number | null {
+  return Number(/\/(\d{6,15})\.json$/.exec(name)?.[1]) || null;
+}
+
+export function chainName(base: number): string {
+  return `${CHAINS}/${String(base).padStart(6, "0")}`;
+}

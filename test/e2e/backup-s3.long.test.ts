@@ -83,8 +83,8 @@ describe("backups on an S3 server", { skip: toolSkipReason("micromamba", "--vers
     assert.deepEqual(removed, [1]);
     const keys = await keysIn("team/kafka/");
     assert.deepEqual(
-      keys.filter((key) => !/^(objects|retired)\//.test(key)),
-      ["backups/000002.json", "holdfast-backup.json"],
+      keys.filter((key) => !/^(objects|catalogue)\//.test(key)),
+      ["backups/000001.json", "backups/000002.json", "holdfast-backup.json"],
     );
     assert.deepEqual((await json(["verify", place])).problems, []);
 

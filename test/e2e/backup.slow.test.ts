@@ -197,13 +197,13 @@ test("verify and restore name a damaged file, and a new backup replaces it", asy
   assert.deepEqual(readdirSync(dataDir), [".lock"]);
   await cli.out(...create(directory), "--full");
   await cli.out(...verify);
-  rmSync(file);
+  for (const path of [file, join(directory, "repairs")]) rmSync(path, { recursive: true });
   await assertFails(verify, /is missing/);
   await cli.out(...create(directory));
   await cli.out(...verify);
   await assertFails([...verify, "--id", "9"], /has no backup 9/);
-  writeFileSync(join(directory, "holdfast-backup.json"), '{"format":"holdfast-backup","version":2}');
-  await assertFails(create(directory), /have format 2, but this release of Holdfast reads format 1/);
+  writeFileSync(join(directory, "holdfast-backup.json"), '{"format":"holdfast-backup","version":3}');
+  await assertFails(create(directory), /have format 3, but this release of Holdfast reads formats 1 and 2/);
 });
 
 test("a directory with other files, or with a running backup, is rejected", async (context) => {

@@ -35,9 +35,13 @@ test("only the log's own methods shorten it, and they take a reason", () => {
 test("only one file removes remote objects, and one removes backups", () => {
   const users = sources.filter((path) => /^src\/(core\/tiers|cluster|backup|chaos|admin|cli)\//.test(path));
   assert.deepEqual(filesThat(/\b(store|objects)\.remove\(/, users), [
+    // It removes only catalogues that it has merged into a newer one.
+    "src/backup/catalogue/catalogue-store.ts",
     // It only passes the calls on.
     "src/backup/object-backups.ts",
     "src/backup/repository-writer.ts",
+    // It removes only the empty claims of earlier writers.
+    "src/backup/rounds/claim.ts",
     "src/core/tiers/removals.ts",
     // It only passes the calls on.
     "src/core/tiers/watch/store-watch.ts",

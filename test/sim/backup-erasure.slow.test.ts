@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeManifest } from "../../src/admin/backup/manifest.ts";
 import { alterConfigs, parseResource } from "../../src/admin/configs.ts";
-import { manifestName } from "../../src/backup/repository.ts";
 import { parseRound, roundName, seal } from "../../src/backup/rounds/round.ts";
+import { manifestName } from "../../src/backup/store.ts";
 import { COMPACTED, RoundsScene } from "./backup-rounds-scene.ts";
 
 /** Larger than a chunk that is copied again anyway. */
@@ -96,8 +96,8 @@ test("a rollback between two rounds is noticed although the log has the same end
   const round = await rounds.round();
   // The round describes what an earlier run of the leader had at that offset.
   const logs = round.logs.map((log) => (log.topic === "t" ? { ...log, leaderRun: "earlier", lastCrc: 1 } : log));
-  const { body } = parseRound(rounds.store.objects.get(roundName(round.number)) as Uint8Array) ?? assert.fail();
-  rounds.store.objects.set(roundName(round.number), seal({ ...round, logs }, body));
+  const { body } = parseRound(rounds.store.objects.get(roundName(round)) as Uint8Array) ?? assert.fail();
+  rounds.store.objects.set(roundName(round), seal({ ...round, logs }, body));
   const writer = await rounds.resume();
   Object.assign(Reflect.get(writer, "reader"), { isInDoubt: false });
   assert.match((await rounds.round()).chain.hold?.what ?? "", /the last records of t-0/);

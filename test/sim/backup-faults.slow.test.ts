@@ -117,7 +117,7 @@ test("a backup that is rotated out while it is read keeps its objects for a day"
   await cleanAt(takenAt + GRACE_MS - 60_000);
   assert.deepEqual(await reading.verify(), []);
   assert.equal((await cleanAt(takenAt + GRACE_MS + 60_000)).objects, 1);
-  assert.deepEqual([await scene.intact(), (await store.list("retired")).size], [[2], 0]);
+  assert.deepEqual([await scene.intact(), (await store.list("backups")).size], [[2], 1]);
 });
 
 test("frequent backups merge their small chunks", async () => {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { manifestName, Repository } from "../../src/backup/repository.ts";
+import { Repository } from "../../src/backup/repository.ts";
 import { removeBackup } from "../../src/backup/repository-writer.ts";
 import { runBackup } from "../../src/backup/rounds/run.ts";
 import { Service } from "../../src/backup/service.ts";
 import { promoteStandby } from "../../src/backup/standby/promote.ts";
 import { Standby } from "../../src/backup/standby/standby.ts";
-import { PlaceFull, RESERVE } from "../../src/backup/store.ts";
+import { manifestName, PlaceFull, RESERVE } from "../../src/backup/store.ts";
 import type { MemoryStore } from "../support/memory-store.ts";
 import { RoundsScene } from "./backup-rounds-scene.ts";
 import { Scene } from "./backup-scene.ts";

@@ -2,22 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { objectsOf } from "../../src/admin/backup/manifest.ts";
 import { clusterStatus } from "../../src/admin/status.ts";
-import { createBackup } from "../../src/backup/create.ts";
 import { objectName } from "../../src/backup/object-files.ts";
-import { manifestName } from "../../src/backup/repository.ts";
-import { removeBackup } from "../../src/backup/repository-writer.ts";
 import { presentMoments } from "../../src/backup/rounds/presence.ts";
-import {
-  chainName,
-  momentText,
-  parseRound,
-  partName,
-  type Round,
-  roundName,
-  seal,
-} from "../../src/backup/rounds/round.ts";
+import { momentText, parseRound, partName, type Round, roundName, seal } from "../../src/backup/rounds/round.ts";
 import { verifyTimeline } from "../../src/backup/rounds/verification.ts";
-import { PlaceGone, STAMP } from "../../src/backup/store.ts";
+import { CATALOGUE, manifestName, PlaceGone, STAMP } from "../../src/backup/store.ts";
 import { Failure } from "../../src/runtime/failure.ts";
 import { RoundsScene } from "./backup-rounds-scene.ts";
 
@@ -40,10 +29,10 @@ async function chunkOf(rounds: RoundsScene, id: number): Promise<string> {
 const VICTIMS: Record<string, (rounds: RoundsScene, written: readonly Round[]) => Promise<string> | string> = {
   manifest: () => manifestName(1),
   chunk: (rounds) => chunkOf(rounds, 1),
-  round: () => roundName(2),
+  round: (rounds) => rounds.nameOf(2),
   part(_, written) {
-    const { number, parts } = written.find((round) => round.parts.length > 0) ?? assert.fail();
-    return partName(number, parts[0]);
+    const large = written.find(({ parts }) => parts.length > 0) ?? assert.fail();
+    return partName(large, large.parts[0]);
   },
 };
 
@@ -93,27 +82,27 @@ test("a new base does not build on a lost round of a partition without a leader"
   await rounds.write("a=1");
   await simulated.pass(20_000);
   simulated.cluster.broker(1).kill();
-  rounds.store.objects.delete(roundName(2));
+  rounds.store.objects.delete(await rounds.nameOf(2));
   await simulated.pass(200_000);
   simulated.cluster.broker(1).start();
   await simulated.pass(20_000);
   assert.deepEqual([(await stop()).chain.base, await rounds.restored()], [2, "a=1"]);
 });
 
-test("run names what earlier moments lack, and stores a missing summary and stamp again", async () => {
+test("run names what earlier moments lack, and stores a missing catalogue and stamp again", async () => {
   const rounds = await RoundsScene.start();
   const { objects } = rounds.store;
   const moments: Round[] = [];
   for (const record of ["a=1", "b=2", "c=3", "d=4"]) moments.push(await rounds.base(() => rounds.write(record)));
-  for (const base of [2, 3]) objects.delete(chainName(base));
+  await rounds.store.remove([...(await rounds.store.list(CATALOGUE)).keys()]);
   assert.equal(await rounds.restored({ at: moments[1].takenAt }), "a=1 b=2");
-  objects.delete(roundName(1));
+  objects.delete(await rounds.nameOf(1));
   const { said, stop } = await rounds.run();
   await rounds.scene.simulated.pass(10_000);
   objects.delete(STAMP);
   await stop();
   assert.match(said.join("\n"), /0001 is missing. Moments after backup 1 cannot be restored/);
-  assert.ok([chainName(2), chainName(3), STAMP].every((name) => objects.has(name)));
+  assert.deepEqual((await rounds.timeline()).catalogue.faults, []);
 });
 
 test("a base that is lost together with the stamp is named, and keeps its number", async () => {
@@ -132,9 +121,10 @@ test("verify names every missing object, and no moment as good that lacks one", 
   const written = [await rounds.base()];
   for (const record of ["a=1", "b=2", "c=3", "d=4"])
     written.push(await rounds.write(record).then(() => rounds.round()));
-  for (const number of [2, 4]) rounds.store.objects.delete(roundName(number));
+  const [second, fourth] = [written[1], written[3]].map(roundName);
+  await rounds.store.remove([second, fourth]);
   const advice = `The last good moment before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
-  assert.deepEqual(await verify(rounds), [`${roundName(2)} is missing. ${advice}`, `${roundName(4)} is missing.`]);
+  assert.deepEqual(await verify(rounds), [`${second} is missing. ${advice}`, `${fourth} is missing.`]);
   await assert.rejects(rounds.restored({ at: written[3].takenAt }), { advice });
 });
 
@@ -154,9 +144,9 @@ test("run notices the loss of parts that an earlier release has not summarized",
   await rounds.base();
   const round = await rounds.write(LARGE).then(() => rounds.round());
   const { parts: _summary, ...chain } = round.chain;
-  objects.set(roundName(round.number), seal({ ...round, chain }));
-  assert.notEqual(parseRound(objects.get(roundName(round.number)) as Uint8Array), null);
-  for (const part of round.parts) objects.delete(partName(round.number, part));
+  objects.set(roundName(round), seal({ ...round, chain }));
+  assert.notEqual(parseRound(objects.get(roundName(round)) as Uint8Array), null);
+  for (const part of round.parts) objects.delete(partName(round, part));
   const { said, stop } = await rounds.run();
   await rounds.scene.simulated.pass(30_000);
   await stop();
@@ -183,9 +173,10 @@ test("the loss of the last rounds is named after their writer has stopped, and t
   await rounds.write("a=1");
   await scene.simulated.pass(70_000);
   await stop();
-  for (const { number } of written.slice(1)) store.objects.delete(roundName(number));
+  await store.remove(written.slice(1).map(roundName));
   const advice = `The last good moment before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
-  assert.deepEqual(await verify(rounds), [`${roundName(2)} is missing. ${advice}`]);
+  const [first, ...others] = written.slice(1).map((round) => `${roundName(round)} is missing.`);
+  assert.deepEqual(await verify(rounds), [`${first} ${advice}`, ...others]);
   await assert.rejects(rounds.restored(), { advice });
   const ages: number[] = [];
   store.interject(async () => {
@@ -197,118 +188,14 @@ test("the loss of the last rounds is named after their writer has stopped, and t
   assert.equal(await rounds.restored(), "a=1");
 });
 
-test("a summary that a delayed writer has replaced with an earlier one hides no moment", async () => {
-  const rounds = await RoundsScene.start();
-  const first = await rounds.base();
-  const { takenAt: at } = await rounds.write("a=1").then(() => rounds.round());
-  await rounds.base(() => rounds.write("b=2"));
-  rounds.store.objects.set(chainName(1), seal(first.chain));
-  assert.equal(await rounds.restored({ at }), "a=1");
-});
-
-test("a stamp that a delayed writer stores after a rotation does not make the removed bases count as lost", async () => {
-  const rounds = await RoundsScene.start();
-  const { store, scene } = rounds;
-  for (const records of ["a=1", "b=2", "c=3"]) {
-    await rounds.write(records);
-    await rounds.base();
-    await scene.simulated.pass(20_000);
-    await rounds.round();
-  }
-  const delayed = store.objects.get(STAMP) ?? assert.fail();
-  assert.deepEqual((await rounds.expire(1000)).backups, [1, 2]);
-  store.objects.set(STAMP, delayed);
-  assert.deepEqual(await verify(rounds), []);
-  assert.deepEqual((await rounds.expire(1000)).kept, []);
-  store.objects.delete(manifestName(3));
-  assert.match((await verify(rounds)).join(), /000003\.json/);
-});
-
-test("a delayed writer hides no moment when it adopts a base of its own", async () => {
-  const rounds = await RoundsScene.start();
-  const { store, source } = rounds;
-  await rounds.base();
-  const delayed = await rounds.resume();
-  const created = await rounds.do((admin) => createBackup(admin, store, { source, isBase: true }));
-  await rounds.resume();
-  const { takenAt: at } = await rounds.write("a=1").then(() => rounds.round());
-  await rounds.base(() => rounds.write("b=2"));
-  await rounds.do(() => delayed.adopt({ ...created, fromRound: delayed.next }));
-  assert.equal(await rounds.restored({ at }), "a=1");
-});
-
-test("a lost summary hides no moment, although a later base never got a round", async () => {
-  const rounds = await RoundsScene.start();
-  const { store, source } = rounds;
-  await rounds.base();
-  await rounds.base(() => rounds.write("a=1"));
-  const { takenAt: at } = await rounds.write("b=2").then(() => rounds.round());
-  await rounds.base();
-  const delayed = await rounds.resume();
-  const created = await rounds.do((admin) => createBackup(admin, store, { source, isBase: true }));
-  await rounds.resume();
-  await rounds.do(() => delayed.adopt({ ...created, fromRound: delayed.next }));
-  await rounds.write("c=3").then(() => rounds.round());
-  store.objects.delete(chainName(2));
-  assert.equal(await rounds.restored({ at }), "a=1 b=2");
-});
-
-test("the lost last round of an earlier chain is named, even if its summary is lost too", async () => {
-  const rounds = await RoundsScene.start();
-  const { takenAt } = await rounds.base();
-  await rounds.write("a=1");
-  const { number, takenAt: at } = await rounds.base().then(async ({ number: next }) => {
-    return (await rounds.timeline()).rounds.read(next - 1);
-  });
-  for (const name of [roundName(number), chainName(1)]) rounds.store.objects.delete(name);
-  await assert.rejects(rounds.restored({ at }), { message: `${roundName(number)} is missing.` });
-  assert.deepEqual([await rounds.restored({ at: takenAt }), (await listed(rounds)).missing], ["", [roundName(number)]]);
-});
-
-test("a writer notices that another has taken the number of its lost round, and their moments stay in order", async () => {
-  const rounds = await RoundsScene.start();
-  const { store, scene } = rounds;
-  const { said, written, stop } = await rounds.run({ intervalMs: 30_000 });
-  await scene.simulated.pass(1000);
-  for (const name of [roundName(1), chainName(1)]) store.objects.delete(name);
-  await rounds.base(() => rounds.write("a=1"));
-  await rounds.write("b=2");
-  await scene.simulated.pass(30_000);
-  const chosen = async (at: number): Promise<number | undefined> =>
-    (await (await rounds.timeline()).at(at, false))?.number;
-  assert.equal(await chosen(Number.POSITIVE_INFINITY), 2);
-  await scene.simulated.pass(200_000);
-  await stop();
-  assert.match(said.join("\n"), /0001 is from another backup. The newest moments cannot be restored/);
-  store.objects.delete(chainName(1));
-  await assert.rejects(chosen(written[1].takenAt), /0001 is from another backup/);
-  assert.equal(await rounds.restored(), "a=1 b=2");
-});
-
-test("the removed rounds of a writer that outlasted a later base do not count as lost", async () => {
-  const rounds = await RoundsScene.start();
-  const { store, scene } = rounds;
-  const { stop } = await rounds.run({ intervalMs: 30_000 });
-  await scene.simulated.pass(1000);
-  for (const name of [roundName(1), chainName(1)]) store.objects.delete(name);
-  const { chain } = await rounds.base(() => rounds.write("a=1"));
-  store.objects.set(chainName(2), seal(chain));
-  await rounds.write("b=2");
-  await scene.simulated.pass(230_000);
-  await stop();
-  const { repository } = (await rounds.timeline()).rounds;
-  await removeBackup(repository, 1);
-  assert.deepEqual([await verify(rounds), store.objects.has(roundName(2))], [[], false]);
-  await removeBackup(repository, 2);
-  assert.deepEqual([await verify(rounds), store.objects.has(chainName(1))], [[], false]);
-});
-
 test("--at refuses a later round that has taken the number of the listed one", async () => {
   const rounds = await RoundsScene.start();
   const first = await rounds.base();
   await rounds.write("a=1").then(() => rounds.round());
-  rounds.store.objects.set(roundName(1), seal({ ...first, takenAt: first.takenAt + 5000 }));
-  await assert.rejects(rounds.restored({ at: first.takenAt }), { message: `${roundName(1)} is from another backup.` });
+  rounds.store.objects.set(await rounds.nameOf(1), seal({ ...first, takenAt: first.takenAt + 5000 }));
+  await assert.rejects(rounds.restored({ at: first.takenAt }), {
+    message: `${await rounds.nameOf(1)} is from another backup.`,
+  });
 });
 
 test("--at does not go back to an earlier moment because a later round has taken a number in between", async () => {
@@ -317,8 +204,8 @@ test("--at does not go back to an earlier moment because a later round has taken
   const written: Round[] = [];
   for (const records of ["a=1", "b=2", "c=3"]) written.push(await rounds.write(records).then(() => rounds.round()));
   const [second, { takenAt: at }] = written;
-  rounds.store.objects.set(roundName(2), seal({ ...second, pieces: [], takenAt: at + 5000 }));
-  await assert.rejects(rounds.restored({ at }), { message: `${roundName(2)} is from another backup.` });
+  rounds.store.objects.set(await rounds.nameOf(2), seal({ ...second, pieces: [], takenAt: at + 5000 }));
+  await assert.rejects(rounds.restored({ at }), { message: `${await rounds.nameOf(2)} is from another backup.` });
 });
 
 test("a restarted writer notices that an earlier round of its chain was replaced", async () => {
@@ -327,7 +214,7 @@ test("a restarted writer notices that an earlier round of its chain was replaced
   const second = await rounds.write("a=1").then(() => rounds.round());
   await rounds.write("b=2").then(() => rounds.round());
   await rounds.scene.simulated.pass(30_000);
-  rounds.store.objects.set(roundName(2), seal({ ...second, pieces: [] }));
+  rounds.store.objects.set(await rounds.nameOf(2), seal({ ...second, pieces: [] }));
   rounds.store.beforePut = (name) => (name.startsWith("objects/") ? Promise.reject(new Failure("No.")) : undefined);
   const { said, stop } = await rounds.run();
   await rounds.scene.simulated.pass(1000);
@@ -346,7 +233,7 @@ test("a writer that cannot continue a replaced round reports no later moment whi
   await scene.simulated.pass(30_000);
   const second = await scene.create("other").then(() => rounds.round());
   await rounds.write("a=1").then(() => rounds.round());
-  store.objects.set(roundName(2), seal({ ...second, pieces: [], metadata: { ...first.metadata, round: 2 } }));
+  store.objects.set(await rounds.nameOf(2), seal({ ...second, pieces: [], metadata: { ...first.metadata, round: 2 } }));
   let reportedMs: number | undefined;
   store.beforePut = async (name) => {
     if (name.startsWith("objects/"))
@@ -366,7 +253,7 @@ test("the missing metadata of a base is named and replaced, and takes no moment 
   assert.equal((await listed(rounds)).until, written[0].takenAt);
   const text = new RegExp(`^${name} is missing. Only a restore of a base itself needs that`, "m");
   assert.match((await verify(rounds)).join(), text);
-  await rounds.scene.simulated.pass(100_000);
+  await rounds.scene.simulated.pass(200_000);
   assert.equal((await stop()).chain.base, 2);
   assert.match(said.join("\n"), text);
 });

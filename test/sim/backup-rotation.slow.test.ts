@@ -6,8 +6,8 @@ import { applyRecovery, surveyCluster } from "../../src/admin/recovery/recovery.
 import { setRetentionHold } from "../../src/admin/retention/retention.ts";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
 import { Backup } from "../../src/backup/backup.ts";
-import { manifestName } from "../../src/backup/repository.ts";
 import { planRotation } from "../../src/backup/rotation.ts";
+import { manifestName } from "../../src/backup/store.ts";
 import { SeededRandom } from "../../src/core/base/random.ts";
 import { Apis } from "../../src/core/protocol/apis.ts";
 import { DiskDamage } from "../../src/sim/disk/damage.ts";
@@ -176,7 +176,7 @@ test("a listing that omits the manifests loses no backup", async (context) => {
   context.mock.method(store, "list", async (folder: string) => (folder === "backups" ? new Map() : list(folder)));
   await scene.send("orders", 1);
   await scene.backUp({});
-  assert.deepEqual(await scene.intact(), [2, 3]);
+  assert.deepEqual(await scene.intact(), [3, 4]);
 });
 
 test("a writer that was paused beyond its lease neither commits nor removes what the next one stores", async () => {

@@ -6,11 +6,12 @@ import { createBackup } from "../../src/backup/create.ts";
 import { Repository } from "../../src/backup/repository.ts";
 import { type Removal, RepositoryWriter } from "../../src/backup/repository-writer.ts";
 import { type Choice, openChosen } from "../../src/backup/rounds/choice.ts";
-import type { Round } from "../../src/backup/rounds/round.ts";
+import { type Position, positionOf, type Round, roundFolder, roundName } from "../../src/backup/rounds/round.ts";
 import { RoundWriter } from "../../src/backup/rounds/round-writer.ts";
 import { type RunOptions, runBackup } from "../../src/backup/rounds/run.ts";
 import { Timeline } from "../../src/backup/rounds/timeline.ts";
 import { Service } from "../../src/backup/service.ts";
+import type { BackupStore } from "../../src/backup/store.ts";
 import { Apis } from "../../src/core/protocol/apis.ts";
 import { isControl } from "../../src/core/protocol/records/batch.ts";
 import { ControlType, parseControlType } from "../../src/core/protocol/records/control.ts";
@@ -30,6 +31,12 @@ export interface RunningBackup {
   readonly said: readonly string[];
   readonly written: readonly Round[];
   stop(): Promise<Round>;
+}
+
+/** Returns the position of a number in the newest generation that has it. */
+export async function numbered(store: BackupStore, number: number): Promise<Position> {
+  const names = [...(await store.list(roundFolder(number))).keys()].sort();
+  return names.map(positionOf).findLast((each) => each?.number === number) ?? assert.fail(`no round ${number}`);
 }
 
 /** A `Scene` with a continuous backup, whose rounds and bases a test takes one by one. It also has the topic `t`. */
@@ -90,6 +97,10 @@ export class RoundsScene {
 
   async timeline(): Promise<Timeline> {
     return Timeline.read(await Repository.open(this.store));
+  }
+
+  async nameOf(round: number): Promise<string> {
+    return roundName(await numbered(this.store, round));
   }
 
   /** Replaces the writer, as after a kill. */

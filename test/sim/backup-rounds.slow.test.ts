@@ -6,15 +6,7 @@ import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
 import { createBackup } from "../../src/backup/create.ts";
 import { GRACE_MS } from "../../src/backup/repository-writer.ts";
 import { openChosen } from "../../src/backup/rounds/choice.ts";
-import {
-  chainName,
-  momentText,
-  parseRound,
-  partName,
-  type Round,
-  roundName,
-  seal,
-} from "../../src/backup/rounds/round.ts";
+import { momentText, parseRound, partName, type Round, roundName, seal } from "../../src/backup/rounds/round.ts";
 import { runBackup } from "../../src/backup/rounds/run.ts";
 import { verifyTimeline } from "../../src/backup/rounds/verification.ts";
 import { Service } from "../../src/backup/service.ts";
@@ -60,18 +52,18 @@ test("a round takes two requests and one for each 8 MiB, and neither lists nor g
   const sizes: number[] = [];
   for (let count = 0; count < 120; count++) {
     await rounds.do((admin) => rounds.scene.write(admin, "t", "k", "v"));
-    sizes.push(rounds.store.objects.get(roundName((await rounds.round()).number))?.length ?? 0);
+    sizes.push(rounds.store.objects.get(roundName(await rounds.round()))?.length ?? 0);
   }
   assert.ok(sizes[119] < sizes[9] + 30, sizes.join());
   await rounds.write(Array.from({ length: 10 }, (_, at) => `${at}=${"x".repeat(900_000)}`).join(" "));
-  const { number, parts } = await rounds.round();
+  const large = await rounds.round();
   assert.deepEqual(
     spies.map(({ mock }) => mock.callCount()),
     [121, 2, 121, 0],
   );
   assert.equal((await rounds.restored()).split(" ").length, 130);
-  rounds.store.objects.delete(partName(number, parts[1]));
-  await assert.rejects(rounds.restored(), { message: `${partName(number, parts[1])} is missing.` });
+  rounds.store.objects.delete(partName(large, large.parts[1]));
+  await assert.rejects(rounds.restored(), { message: `${partName(large, large.parts[1])} is missing.` });
 });
 
 test("run outlasts outages of the store and the cluster, writes once a minute when idle, and ends with a last round", async () => {
@@ -109,12 +101,11 @@ test("run outlasts outages of the store and the cluster, writes once a minute wh
   assert.match(said.join("\n"), /The store is down.*cannot be backed up now.*The moments are complete from/s);
 });
 
-test("of two writers, the second one to take a number stops", async () => {
+test("of two writers, the earlier one stops", async () => {
   const rounds = await RoundsScene.start();
   await rounds.base();
   const other = await rounds.resume();
   await rounds.resume();
-  await rounds.round();
   await assert.rejects(
     rounds.do(() => other.write(false)),
     /Another `holdfast backup run` is writing/,
@@ -235,18 +226,19 @@ test("a base that a killed writer never used lacks no rounds once the base befor
   assert.deepEqual([await verify(rounds), await rounds.restored()], [[], "a=1"]);
 });
 
-test("the rounds of a removed base go after a day, even if their summary is lost", async () => {
+test("the rounds of a removed base go after a day, even if the catalogue is lost", async () => {
   const rounds = await RoundsScene.start();
   const { objects } = rounds.store;
   await rounds.base();
   await rounds.write("a=1");
   await rounds.base();
   assert.deepEqual((await rounds.expire(1, 1000)).backups, [1]);
-  objects.delete(chainName(1));
+  const first = await rounds.nameOf(1);
+  await rounds.store.remove([...(await rounds.store.list("catalogue")).keys()]);
   await rounds.expire(1, GRACE_MS / 2);
-  assert.ok(objects.has(roundName(1)));
+  assert.ok(objects.has(first));
   await rounds.expire(1, 2 * GRACE_MS);
-  assert.deepEqual([objects.has(roundName(1)), await rounds.restored(), await verify(rounds)], [false, "a=1", []]);
+  assert.deepEqual([objects.has(first), await rounds.restored(), await verify(rounds)], [false, "a=1", []]);
 });
 
 test("--keep-for keeps its whole period and all single backups, and removes rounds a day after their base", async () => {
@@ -261,16 +253,12 @@ test("--keep-for keeps its whole period and all single backups, and removes roun
   await scene.simulated.pass(5000);
   await rounds.base();
   assert.deepEqual((await rounds.expire(5500)).backups, []);
-  const summary = store.objects.get(chainName(3)) as Uint8Array;
-  store.objects.set(chainName(3), summary.toReversed());
-  assert.deepEqual((await rounds.expire(1, DAY_MS)).backups, []);
-  await assert.rejects(rounds.restored({ at: second.takenAt }), /chains\/000003 is damaged/);
-  store.objects.set(chainName(3), summary);
+  const names = await Promise.all([1, 2, 3].map((number) => rounds.nameOf(number)));
   assert.deepEqual((await rounds.expire(3000)).backups, [2]);
   assert.deepEqual(await reading.verify(), []);
   await rounds.expire(3000 + GRACE_MS, GRACE_MS + 1);
   assert.deepEqual(
-    [1, 2, 3].map((number) => store.objects.has(roundName(number))),
+    names.map((name) => store.objects.has(name)),
     [false, false, true],
   );
   assert.deepEqual([await rounds.restored({ at: second.takenAt }), await verify(rounds)], ["a=1 b=2", []]);
@@ -293,7 +281,7 @@ for (const [state, damage] of Object.entries(DAMAGES)) {
     const written: Round[] = [];
     for (const record of ["a=1", "b=2", "c=3"]) written.push(await rounds.write(record).then(() => rounds.round()));
     const [good, bad] = written;
-    const name = roundName(bad.number);
+    const name = roundName(bad);
     const bytes = damage(bad, objects.get(name) as Uint8Array);
     if (bytes === null) objects.delete(name);
     else objects.set(name, bytes);
@@ -310,17 +298,18 @@ test("a writer whose last round is damaged continues after a new base", async ()
   const rounds = await RoundsScene.start();
   await rounds.base();
   await rounds.write("a=1");
-  rounds.store.objects.set(roundName((await rounds.round()).number), Buffer.from("other"));
+  rounds.store.objects.set(roundName(await rounds.round()), Buffer.from("other"));
   await assert.rejects(rounds.restored(), /0002 is damaged/);
   assert.equal((await rounds.resume()).base, null);
   await rounds.base();
   assert.deepEqual([await rounds.restored(), rounds.warnings.length], ["a=1", 1]);
+  assert.match((await verify(rounds)).join(), /0002 is damaged/);
 });
 
 test("a round is rejected with any changed byte or lost end, and with names or pieces that leave their place", async () => {
   const rounds = await RoundsScene.start();
   const round = await rounds.base(() => rounds.write("a=1"));
-  const bytes = rounds.store.objects.get(roundName(1)) as Uint8Array;
+  const bytes = rounds.store.objects.get(roundName(round)) as Uint8Array;
   const { body, hash: _hash, ...parsed } = parseRound(bytes) ?? assert.fail();
   assert.deepEqual(parsed, round);
   const random = new SeededRandom(1);
@@ -331,6 +320,9 @@ test("a round is rejected with any changed byte or lost end, and with names or p
   const changes = [
     { logs: round.logs.map((log) => ({ ...log, topic: "../x" })) },
     { parts: [{ sha256: "../x", bytes: 1000 }] },
+    { generation: "../x" },
+    { chain: { ...round.chain, generations: [{ generation: "../x", number: 1 }] } },
+    { kind: "handover", successor: round.generation },
     { pieces: [[0, 0, 1, body.length]] },
     ...["kind", "number", "chain", "logs", "metadata"].flatMap((field) =>
       [null, -1, "x"].map((value) => ({ [field]: value })),

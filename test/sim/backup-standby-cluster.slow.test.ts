@@ -11,7 +11,7 @@ import { STANDARD_AUTHORIZER } from "../../src/core/config/unsupported.ts";
 import { Apis } from "../../src/core/protocol/apis.ts";
 import { formatNode, type InitialVoters } from "../../src/core/server/format.ts";
 import { Failure } from "../../src/runtime/failure.ts";
-import { RoundsScene } from "./backup-rounds-scene.ts";
+import { numbered, RoundsScene } from "./backup-rounds-scene.ts";
 import { StandbyMachine } from "./standby-machine.ts";
 
 const DYNAMIC = "controller.quorum.voters=\ncontroller.quorum.bootstrap.servers=host:9";
@@ -47,7 +47,7 @@ class Node {
 
   async reach(round: number): Promise<this> {
     const standby = await Standby.open(this.site);
-    await standby.advance(await this.site.rounds.read(round));
+    await standby.advance(await this.site.rounds.read(await numbered(this.site.rounds.repository.store, round)));
     await standby.save();
     return this;
   }
@@ -133,9 +133,18 @@ test("a repeated promotion succeeds, but a node that was only formatted does not
 test("a mark of an earlier release promotes its standbys, but no node that may have lost its disk", async () => {
   const rounds = await stoppedBackup();
   const [followed, empty] = [await (await Node.of(rounds, 1)).reach(1), await Node.of(rounds, 2)];
-  const { clusterId, takenAt } = await followed.site.rounds.read(2);
-  const mark = { kind: "end", number: 3, clusterId, takenAt, round: 2, restoredClusterId: "A".repeat(22) };
-  rounds.store.objects.set(roundName(3), seal(mark));
+  const { clusterId, takenAt, generation } = await followed.site.rounds.read(await numbered(rounds.store, 2));
+  const mark = {
+    kind: "end",
+    generation,
+    number: 3,
+    clusterId,
+    takenAt,
+    round: 2,
+    roundGeneration: generation,
+    restoredClusterId: "A".repeat(22),
+  };
+  rounds.store.objects.set(roundName(mark), seal(mark));
   // Only the first node has ever needed the right to write.
   rounds.store.beforePut = () => Promise.reject(new Failure("Access denied."));
   assert.equal((await followed.promote()).restoredClusterId, mark.restoredClusterId);
@@ -191,7 +200,7 @@ test("a standby reports a new broker and new ACLs as they come, and is not promo
   assert.match(node.said.join(), /no authorizer/);
 });
 
-test("without conditional writes, the writer warns once, and its slow round does not undo a promotion", async () => {
+test("without conditional writes, a slow round does not undo a promotion", async () => {
   const rounds = await withoutConditions();
   const [first, second] = [await (await Node.of(rounds, 1)).reach(1), await (await Node.of(rounds, 2)).reach(1)];
   const marks: EndMark[] = [];
@@ -201,10 +210,6 @@ test("without conditional writes, the writer warns once, and its slow round does
   };
   await rounds.write("a=1");
   await rounds.round();
-  assert.deepEqual(
-    rounds.warnings.map((text) => /no conditional writes/.test(text)),
-    [true],
-  );
   await assert.rejects(rounds.round(true), {
     message: new RegExp(`promoted to the cluster ${marks[0].restoredClusterId}`),
   });

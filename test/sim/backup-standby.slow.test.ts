@@ -13,7 +13,7 @@ import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/pr
 import { lastReportOf, Standby, savedStateOf } from "../../src/backup/standby/standby.ts";
 import { parseScramArguments } from "../../src/runtime/process/scram-arguments.ts";
 import { sample } from "../support/variants.ts";
-import { COMPACTED, RoundsScene } from "./backup-rounds-scene.ts";
+import { COMPACTED, numbered, RoundsScene } from "./backup-rounds-scene.ts";
 import { Crash, StandbyMachine } from "./standby-machine.ts";
 
 /** Three of these get an index entry. */
@@ -28,7 +28,7 @@ async function followUpTo({ site }: StandbyMachine, last: number): Promise<void>
   const standby = await Standby.open(site);
   Object.assign(standby.node, { maxSegmentBytes: 12_000, maxUnindexedBytes: 3000 });
   for (let number = (standby.reached?.number ?? 0) + 1; number <= last; number++) {
-    await standby.advance(await site.rounds.read(number));
+    await standby.advance(await site.rounds.read(await numbered(site.rounds.repository.store, number)));
     if (number % 3 === 0 || number === last) await standby.save();
   }
 }
@@ -41,10 +41,13 @@ function promote(
   return promoteStandby(site, new Service(rounds.admin.runtime, () => undefined), { initialVoters: null, ...options });
 }
 
-async function freshRestore(rounds: RoundsScene, { round, restoredClusterId }: EndMark): Promise<object> {
+async function freshRestore(rounds: RoundsScene, mark: EndMark): Promise<object> {
   const machine = await newMachine(rounds);
   const { ports, layout, rounds: store, restrict } = machine.site;
-  const moment = await Moment.of(store, await foundationOf(store, { ...(await store.read(round)), restoredClusterId }));
+  const moment = await Moment.of(
+    store,
+    await foundationOf(store, { ...(await store.promoted(mark)), restoredClusterId: mark.restoredClusterId }),
+  );
   const node = await StagedNode.open(ports, layout);
   await node.advance(moment);
   await node.finish(moment, [...restoredRecords(moment.image), ...lastReportOf(moment.foundation.round)], null);
@@ -175,8 +178,8 @@ test("a node is not promoted from a round that has replaced the one which anothe
   for (const machine of machines) await followUpTo(machine, 1);
   const last = await rounds.round(true);
   await promote(rounds, machines[0]);
-  rounds.store.objects.set(roundName(last.number), seal({ ...last, takenAt: last.takenAt - 1 }));
-  await assert.rejects(promote(rounds, machines[1]), { message: `${roundName(last.number)} is from another backup.` });
+  rounds.store.objects.set(roundName(last), seal({ ...last, takenAt: last.takenAt - 1 }));
+  await assert.rejects(promote(rounds, machines[1]), { message: `${roundName(last)} is from another backup.` });
 });
 
 test("an incomplete or unreadable moment is not promoted unasked, and leaves the backup open", async () => {
@@ -191,7 +194,7 @@ test("an incomplete or unreadable moment is not promoted unasked, and leaves the
   await assert.rejects(promote(rounds, machine), {
     advice: new RegExp(`--allow-incomplete.*--at ${momentText(damaged.takenAt)}`),
   });
-  rounds.store.objects.set(roundName(2), seal({ ...damaged, clusterId: "other", pieces: [] }));
+  rounds.store.objects.set(await rounds.nameOf(2), seal({ ...damaged, clusterId: "other", pieces: [] }));
   await assert.rejects(promote(rounds, machine, { allowIncomplete: true }), /0002 is from another backup/);
   assert.equal((await promote(rounds, machine, { at: takenAt })).round, 1);
 });
@@ -218,7 +221,7 @@ test("follow stops at a missing round and says so, and the next base bridges it"
   const machine = await newMachine(rounds);
   await followUpTo(machine, 1);
   for (const record of ["a=1", "b=2"]) await rounds.write(record).then(() => rounds.round());
-  rounds.store.objects.delete(roundName(2));
+  rounds.store.objects.delete(await rounds.nameOf(2));
   const said: string[] = [];
   const following = followBackup(
     machine.site,
@@ -244,7 +247,7 @@ test("a standby that is ahead of its place is not rolled back unasked, and skips
   const machine = await newMachine(rounds);
   await rounds.write("a=1");
   await followUpTo(machine, (await rounds.round()).number);
-  rounds.store.objects.delete(roundName(2));
+  rounds.store.objects.delete(await rounds.nameOf(2));
   await assert.rejects(
     promote(rounds, machine, { force: true }),
     /This standby is at .*, but memory lacks the rounds after/,
@@ -260,7 +263,7 @@ test("a promotion needs none of the earlier rounds that it has applied, and a wr
   await rounds.base(() => rounds.write("a=1"));
   const machine = await newMachine(rounds);
   await followUpTo(machine, (await rounds.round(true)).number);
-  rounds.store.objects.delete(roundName(1));
+  rounds.store.objects.delete(await rounds.nameOf(1));
   assert.equal((await promote(rounds, machine)).round, 2);
   context.mock.method(rounds.source, "take", () => Promise.reject(new Error("no cluster")));
   await assert.rejects(rounds.round(), /has ended/);

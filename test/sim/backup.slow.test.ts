@@ -172,8 +172,8 @@ test("the previous backup is intact at each write of the next, and a failed writ
   await simulated.admin((admin) => createBackup(admin, store));
   await simulated.admin((admin) => write(admin, "second"));
   const before = new Map(store.objects);
-  // A backup writes its name, three chunks, the metadata and the manifest.
-  for (let failing = 1; failing <= 6; failing++) {
+  // A backup writes its name, three chunks and the manifest. The metadata is unchanged.
+  for (let failing = 1; failing <= 5; failing++) {
     let count = 0;
     store.beforePut = () => {
       for (const [name, bytes] of before) assert.deepEqual(store.objects.get(name), bytes);

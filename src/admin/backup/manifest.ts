@@ -93,6 +93,8 @@ export interface Manifest {
   readonly isBase?: true;
   /** The highest producer id in any batch that was copied. */
   readonly highestProducerId?: number;
+  /** The key of the place's last round before the cut; empty if it had none. Format 1 lacks this field. */
+  readonly after?: string;
   /** The position, from 0 to 1, at which the next backup continues to read back the objects that it reuses. */
   readonly readBackTo?: number;
 }
@@ -142,6 +144,7 @@ export function parseManifest(bytes: Uint8Array): Manifest | null {
       sha256 === sha256Of(JSON.stringify(backup)) &&
       areCounts(backup.id, backup.takenAt) &&
       isUuid(backup.restoredClusterId) &&
+      typeof (backup.after ?? "") === "string" &&
       objectsOf(backup).every(isValidObject) &&
       backup.logs.every(isValidLog) &&
       (backup.missing ?? []).every(({ from, to }) => areCounts(from, to)) &&

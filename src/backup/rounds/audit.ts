@@ -1,10 +1,11 @@
 import { counted } from "../../core/base/text.ts";
 import { Failure } from "../../runtime/failure.ts";
-import { type Damage, stampOf } from "../repository.ts";
+import type { StoredCatalogue } from "../catalogue/catalogue-store.ts";
+import type { Damage } from "../repository.ts";
 import type { Service } from "../service.ts";
-import { STAMP } from "../store.ts";
+import { fits } from "../store.ts";
 import { distinct, type KnownRounds, lastPresentMoment, NOT_NEEDED, Presence } from "./presence.ts";
-import { type Chain, chainName, momentText, type Round, roundNumberOf, seal } from "./round.ts";
+import { type Chain, momentText, type Round, roundNumberOf } from "./round.ts";
 import type { RoundStore } from "./round-store.ts";
 import { Timeline } from "./timeline.ts";
 
@@ -12,8 +13,8 @@ import { Timeline } from "./timeline.ts";
 const PAUSE_MS = { min: 60_000, max: 120_000 } as const;
 /** Number of rounds over which each request of a check is spread, within these limits. */
 const ROUNDS_PER_REQUEST = 2.5;
-/** The stamp and the summary. */
-const OTHER_REQUESTS = 2;
+/** Two look at the catalogue, and two record the progress. */
+const OTHER_REQUESTS = 4;
 /** Number of earlier chains that are checked after each base. */
 const EARLIER_CHAINS = 8;
 const MAX_NAMED = 3;
@@ -85,25 +86,21 @@ export class Audit {
   }
 
   /** Records how far a chain has got. Otherwise nothing would show that its last rounds are missing. */
-  async storeSummary(chain: Chain): Promise<void> {
+  async recordProgress(chain: Chain): Promise<void> {
     try {
-      await this.rounds.repository.store.put(chainName(chain.base), seal(chain));
+      await this.rounds.repository.catalogue.recordProgress(chain);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      this.context.service.warn("summary", error);
+      this.context.service.warn("progress", error);
     }
   }
 
-  /** Checks the next few of the earlier chains, and stores the summaries again that are missing. */
+  /** Checks the next few of the earlier chains. */
   async checkEarlier(): Promise<void> {
     const { service } = this.context;
     const { repository } = this.rounds;
-    const { live, recovered } = await Timeline.read(repository);
-    // The writer stores the newest summary with each check.
-    for (const chain of recovered.filter((each) => each !== live.at(-1))) {
-      await repository.store.put(chainName(chain.base), seal(chain));
-      service.say(`${chainName(chain.base)} was missing, and has been stored again.`);
-    }
+    const { live, catalogue } = await Timeline.read(repository);
+    await this.repair(catalogue);
     const earlier = live.slice(0, -1);
     const next = earlier.filter(({ base }) => base > this.earlierBase);
     const chosen = [...next, ...earlier.filter((chain) => !next.includes(chain))].slice(0, EARLIER_CHAINS);
@@ -126,7 +123,8 @@ export class Audit {
     const startMs = service.monotonicMs();
     [this.dueMs, this.brokenBase] = [startMs + PAUSE_MS.min, 0];
     for (const number of this.known.keys()) if (number < chain.first) this.known.delete(number);
-    await this.restoreStamp();
+    const { catalogue } = this.rounds.repository;
+    if (!(await catalogue.seemsWhole())) await this.repair(await catalogue.read());
     const presence = new Presence(this.rounds, this.known);
     const missing = await presence.missingInChain(chain);
     if (presence.unneeded.length > 0) {
@@ -138,11 +136,9 @@ export class Audit {
     return distinct(missing);
   }
 
-  private async restoreStamp(): Promise<void> {
-    const { repository } = this.rounds;
-    if ((await repository.store.get(STAMP)) !== null) return;
-    await repository.store.putNew(STAMP, Buffer.from(`${stampOf(repository.clusterId, await repository.ids())}\n`));
-    this.context.service.say(`${STAMP} was missing, and has been stored again.`);
+  private async repair({ faults }: StoredCatalogue): Promise<void> {
+    if (faults.length > 0 && (await fits(this.rounds.repository.catalogue.record())))
+      this.context.service.say(`${faults.join(" ")} The catalogue has been stored again.`);
   }
 }
 

@@ -1,9 +1,12 @@
-import { flawOf, type Manifest } from "../../admin/backup/manifest.ts";
+import { flawOf } from "../../admin/backup/manifest.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { Backup } from "../backup.ts";
+import { liveIn, nextIdIn, removalOf } from "../catalogue/catalogue.ts";
+import { Damage } from "../repository.ts";
 import { requireRestorable } from "../restored-records.ts";
+import { manifestName } from "../store.ts";
 import { foundationOf, Moment } from "./moment.ts";
-import { momentText, type Round, type Stored } from "./round.ts";
+import { endOf, MAX_TIME_MS, momentText, positionOf, type Round, type Stored } from "./round.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface Choice {
@@ -15,14 +18,24 @@ export interface Choice {
   readonly topic?: readonly string[];
 }
 
+/** A backup, or a moment that builds on it. */
+interface Found {
+  readonly id: number;
+  readonly takenAt: number;
+}
+
 /** Opens the backup or moment that `choice` names. Without an id or a time, that is the newest, even if it is incomplete. */
 export async function openChosen(timeline: Timeline, choice: Choice): Promise<Backup> {
-  const { rounds, head } = timeline;
+  const { rounds, head, chains } = timeline;
   const { store } = rounds.repository;
   const { id, at, topic } = choice;
-  if (id !== undefined || (at === undefined && head.number === 0)) return Backup.open(store, id, topic);
-  const round = await chosenRound(timeline, choice);
-  const backup = await newerBackup(timeline, round, choice);
+  const hasRounds = chains.length > 0 || head.damage !== null;
+  if (id !== undefined || (at === undefined && !hasRounds)) return Backup.open(store, id, topic);
+  const newest = at === undefined ? await backupAfterRounds(timeline, choice) : null;
+  if (newest !== null) return Backup.open(store, newest, topic);
+  const round = await lastRound(timeline, choice);
+  const backup = at === undefined ? null : await backupBetween(timeline, round, at, choice);
+  requireNotRemoved(timeline, backup ?? (round && { id: round.chain.base, takenAt: round.takenAt }), at);
   if (backup !== null) return Backup.open(store, backup.id, topic);
   if (round === null) throw noMoment(timeline, choice);
   const moment = await Moment.of(rounds, await foundationOf(rounds, round), topic);
@@ -30,30 +43,94 @@ export async function openChosen(timeline: Timeline, choice: Choice): Promise<Ba
   return moment;
 }
 
-export function chosenRound(timeline: Timeline, { at, allowIncomplete }: Choice): Promise<Stored<Round> | null> {
+/** Like `openChosen`, but only among the rounds. */
+export async function chosenRound(timeline: Timeline, choice: Choice): Promise<Stored<Round>> {
+  const round = await lastRound(timeline, choice);
+  if (round === null) throw noMoment(timeline, choice);
+  requireNotRemoved(timeline, { id: round.chain.base, takenAt: round.takenAt }, choice.at);
+  return round;
+}
+
+function lastRound(timeline: Timeline, { at, allowIncomplete }: Choice): Promise<Stored<Round> | null> {
   return timeline.at(at ?? Number.POSITIVE_INFINITY, at === undefined || allowIncomplete === true);
 }
 
-async function newerBackup(
-  { rounds: { repository } }: Timeline,
-  round: Round | null,
-  choice: Choice,
-): Promise<Manifest | null> {
-  const { at = Number.POSITIVE_INFINITY, allowIncomplete = false } = choice;
-  let found: Manifest | null = null;
-  let isPast = false;
-  for (const id of (await repository.ids()).filter((each) => each > (round?.chain.base ?? 0))) {
-    const manifest = await repository.manifest(id);
-    if (manifest === null) continue;
-    // A backup that follows one from after `at` is later too, whatever its clock said.
-    isPast ||= manifest.takenAt > at;
-    const isNewer = manifest.takenAt > (round?.takenAt ?? 0) && (!isPast || manifest.takenAt === at);
-    if (isNewer && (allowIncomplete || flawOf(manifest) === null)) found = manifest;
+/** Returns the id of the newest backup whose cut followed the last round; null if there is none. */
+async function backupAfterRounds({ catalogue, chains, rounds }: Timeline, choice: Choice): Promise<number | null> {
+  const chain = chains.at(-1);
+  if (chain === undefined) return null;
+  for (const entry of liveIn(catalogue)
+    .filter(({ id }) => id > chain.base)
+    .reverse()) {
+    const manifest = await rounds.repository.manifest(entry.id);
+    const { after, takenAt = MAX_TIME_MS } = manifest ?? entry;
+    const { to } = chain.spans[chain.spans.length - 1];
+    // Format 1 has recorded nothing but the time, and it precedes all rounds of a generation.
+    const isLater =
+      after === undefined
+        ? (manifest === null || !positionOf(endOf(chain))?.generation) && takenAt > to
+        : after >= endOf(chain);
+    if (!isLater) continue;
+    if (manifest === null) throw new Damage(manifestName(entry.id), "damaged or missing");
+    if (choice.allowIncomplete || flawOf(manifest) === null) return entry.id;
   }
+  return null;
+}
+
+/** Returns the last backup that is nearer to `at` than a round; null if there is none. */
+async function backupBetween(
+  timeline: Timeline,
+  round: Round | null,
+  at: number,
+  choice: Choice,
+): Promise<Found | null> {
+  let found: Found | null = null;
+  let lost: number | null = null;
+  let isPast = false;
+  for (const entry of liveIn(timeline.catalogue).filter(({ id }) => id > (round?.chain.base ?? 0))) {
+    const manifest = await timeline.rounds.repository.manifest(entry.id);
+    const { id, takenAt = at } = manifest ?? entry;
+    // A backup that follows one from after `at` is later too, whatever its clock said.
+    isPast ||= takenAt > at;
+    if (takenAt <= (round?.takenAt ?? 0) || (isPast && manifest?.takenAt !== at)) continue;
+    if (manifest === null) lost = id;
+    else if (choice.allowIncomplete || flawOf(manifest) === null) [found, lost] = [{ id, takenAt }, null];
+  }
+  if (lost !== null)
+    requireNear(timeline, (found ?? round)?.takenAt, at, `${manifestName(lost)} is damaged or missing.`);
   return found;
 }
 
-export function noMoment({ rounds }: Timeline, { at }: Choice): Failure {
+/** Throws a `Failure` if the backup after the one that was found has been removed, and may have had a nearer moment. */
+function requireNotRemoved(timeline: Timeline, found: Found | null, at: number | undefined): void {
+  if (found === null || at === undefined) return;
+  const { catalogue } = timeline;
+  const live = new Set(liveIn(catalogue).map(({ id }) => id));
+  for (const id of [found.id, ...live].filter((each) => each >= found.id).map((each) => each + 1)) {
+    if (live.has(id) || id >= nextIdIn(catalogue)) continue;
+    // An import knows nothing of a backup that is gone, except that it precedes the next.
+    const { from = 0, to = MAX_TIME_MS } = removalOf(catalogue, id) ?? {};
+    const isBeyond = catalogue.backups.some(
+      (each) => each.id < id && each.id > found.id && (each.takenAt ?? each.chain?.spans[0].from ?? 0) > at,
+    );
+    if (from <= at && to > found.takenAt && !isBeyond)
+      requireNear(
+        timeline,
+        found.takenAt,
+        at,
+        `The moment before ${momentText(at)} may be one of backup ${id}, which is no longer there.`,
+      );
+  }
+}
+
+/** Reports a gap, unless `at` is the exact time of the moment that was found, or rounds surround it. */
+function requireNear({ spans }: Timeline, foundMs: number | undefined, at: number, gap: string): void {
+  if (foundMs === undefined) throw new Failure(gap, "No earlier moment is known to be good.");
+  if (foundMs === at || spans.some(({ from, to }) => from <= foundMs && at <= to)) return;
+  throw new Failure(gap, `The last good moment before it is ${momentText(foundMs)}. Choose it with --at.`);
+}
+
+function noMoment({ rounds }: Timeline, { at }: Choice): Failure {
   const limit = at === undefined ? "" : ` up to ${momentText(at)}`;
   const text = `${rounds.repository.store.location} has no complete moment${limit}.`;
   return new Failure(text, "`holdfast backup list` shows which times can be restored.");

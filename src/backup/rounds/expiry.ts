@@ -15,10 +15,10 @@ export interface Expiry {
  * an outage of any length removes nothing that is newer.
  */
 export function expiryScope(timeline: Timeline, { keepMs, nowMs, witnessedMs }: Expiry): RotationScope {
-  const { damaged, head } = timeline;
+  const { head } = timeline;
   const live = witnessedMs === undefined ? timeline.live : withoutOutages(timeline, nowMs, witnessedMs);
   const horizonMs = nowMs - keepMs;
-  const isIntact = damaged.length === 0 && head.damage === null && head.mark === null;
+  const isIntact = head.damage === null && head.mark === null;
   const covering = live.findLast(({ spans }) => spans.some(({ from, isComplete }) => isComplete && from <= horizonMs));
   const anchor = isIntact ? (covering?.base ?? 0) : 0;
   const chains = new Map(live.map((chain) => [chain.base, chain]));
@@ -57,19 +57,19 @@ function withoutOutages({ live, head }: Timeline, nowMs: number, witnessedMs: nu
   return chains.reverse();
 }
 
-/** Returns the sizes of the rounds' objects that only the `removed` chains need, by name. */
+/** Returns the sizes of the objects that no other chain needs, in the folders of the chains of the `swept` bases. */
 export async function unusedRounds(
   { chains, rounds }: Timeline,
-  removed: readonly Chain[],
+  swept: readonly number[],
 ): Promise<Map<string, number>> {
-  const others = chains.filter((chain) => !removed.includes(chain));
-  const isIn = (some: readonly Chain[], number: number): boolean =>
-    some.some(({ first, last }) => first <= number && number <= last);
+  const others = chains.filter(({ base }) => !swept.includes(base));
+  const isUnused = (number: number): boolean =>
+    number < (chains.at(-1)?.first ?? 0) && !others.some(({ first, last }) => first <= number && number <= last);
   const unused = new Map<string, number>();
-  for (const { first, last } of removed) {
+  for (const { first, last } of chains.filter(({ base }) => swept.includes(base))) {
     for (let at = first - (first % ROUNDS_PER_FOLDER); at <= last; at += ROUNDS_PER_FOLDER) {
       for (const [name, size] of await rounds.repository.store.list(roundFolder(at)))
-        if (isIn(removed, roundNumberOf(name)) && !isIn(others, roundNumberOf(name))) unused.set(name, size);
+        if (isUnused(roundNumberOf(name))) unused.set(name, size);
     }
   }
   return unused;

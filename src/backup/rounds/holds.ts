@@ -3,8 +3,8 @@ import { keyOf, type Manifest } from "../../admin/backup/manifest.ts";
 import { nameOf } from "../../core/base/topic-partition.ts";
 import type { MetadataImage } from "../../core/metadata/image.ts";
 import { isCompacted, isPurgedRoutinely } from "../early-deletions.ts";
-import { hasRunSince, MAX_TIME_MS } from "../history.ts";
-import type { Hold, RoundLog } from "./round.ts";
+import { hasRunSince } from "../history.ts";
+import { type Hold, MAX_TIME_MS, type RoundLog } from "./round.ts";
 import type { RoundReading } from "./round-reader.ts";
 
 interface Before {

@@ -4,8 +4,9 @@ import type { RecordPorts } from "../../admin/client/client-runtime.ts";
 import { recordPorts } from "../../admin/client/record-ports.ts";
 import type { MetadataImage } from "../../core/metadata/image.ts";
 import { Backup, type LogFeed } from "../backup.ts";
-import { Damage, decodeImage, manifestName } from "../repository.ts";
-import { partName, type Round, type RoundLog, roundName, type Stored } from "./round.ts";
+import { Damage, decodeImage } from "../repository.ts";
+import { manifestName } from "../store.ts";
+import { partName, positionIn, type Round, type RoundLog, roundName, type Stored } from "./round.ts";
 import type { RoundStore } from "./round-store.ts";
 
 /** What a round refers to. */
@@ -25,9 +26,10 @@ export async function foundationOf(rounds: RoundStore, round: Stored<Round>, kno
   if (base?.restoredClusterId !== chain.baseToken)
     throw new Damage(manifestName(chain.base), base === null ? "damaged or missing" : "foreign");
   if (known?.round.metadata.sha256 === metadata.sha256) return { ...known, round, base };
-  const base64 = metadata.base64 ?? (await rounds.read(metadata.round)).metadata.base64 ?? "";
+  const source = positionIn(chain, metadata.round);
+  const base64 = metadata.base64 ?? (await rounds.read(source)).metadata.base64 ?? "";
   const bytes = Buffer.from(base64, "base64");
-  if (sha256Of(bytes) !== metadata.sha256) throw new Damage(roundName(metadata.round), "foreign");
+  if (sha256Of(bytes) !== metadata.sha256) throw new Damage(roundName(source), "foreign");
   return { round, base, base64, image: decodeImage(bytes, base) };
 }
 
@@ -73,17 +75,18 @@ export class Moment extends Backup {
       wanted.set(keyOf(log), { feed, since });
       first = Math.min(first, since);
     }
-    const read = async (number: number): Promise<Stored<Round>> => (number === own.number ? own : rounds.read(number));
+    const read = async (number: number): Promise<Stored<Round>> =>
+      number === own.number ? own : rounds.read(positionIn(own.chain, number));
     for (let round = first > own.number ? null : await read(first); round !== null;) {
       const { number, logs, parts, pieces, body, hash }: Stored<Round> = round;
       // Only its successor shows that a round belongs to this backup.
       const next: Stored<Round> | null = number < own.number ? await read(number + 1) : null;
-      if (next !== null && next.previous !== hash) throw new Damage(roundName(number), "foreign");
+      if (next !== null && next.previous !== hash) throw new Damage(roundName(round), "foreign");
       const takers = logs.map((log) => wanted.get(keyOf(log)));
       const needed = pieces.filter(([log]) => (takers[log]?.since ?? Number.POSITIVE_INFINITY) <= number);
       for (const [index, inPart] of [...Map.groupBy(needed, ([, part]) => part)].sort(([a], [b]) => a - b)) {
         const part = parts.at(index);
-        const bytes = part === undefined ? body : await rounds.repository.read(part, "", partName(number, part));
+        const bytes = part === undefined ? body : await rounds.repository.read(part, "", partName(round, part));
         for (const [log, , position, size] of inPart)
           await takers[log]?.feed.take(bytes.subarray(position, position + size));
         this.onProgress?.(bytes.length, round.takenAt);

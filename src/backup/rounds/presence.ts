@@ -1,12 +1,14 @@
 import { type Manifest, objectsOf, type StoredObject } from "../../admin/backup/manifest.ts";
 import { ObjectFiles, objectName } from "../object-files.ts";
 import { inParallel } from "../parallel.ts";
-import { Damage, manifestName } from "../repository.ts";
-import { OBJECTS } from "../store.ts";
+import { Damage } from "../repository.ts";
+import { manifestName, OBJECTS } from "../store.ts";
 import {
   type Chain,
+  type Position,
   partName,
   partSum,
+  positionIn,
   ROUNDS_PER_FOLDER,
   type Round,
   roundFolder,
@@ -95,7 +97,7 @@ export class Presence {
     const whole = chain.spans.filter(({ last }) => last < number);
     const broken = chain.spans.find(({ first, last }) => first < number && number <= last);
     if (broken === undefined) return whole;
-    const before = await this.rounds.find(number - 1);
+    const before = await this.rounds.find(positionIn(chain, number - 1));
     if (before instanceof Damage) return this.spansBefore(before, chain);
     return [...whole, { ...broken, last: before.number, to: before.takenAt }];
   }
@@ -107,33 +109,36 @@ export class Presence {
     const found = new Map<number, Damage[]>();
     await inParallel(numbers, this.rounds.repository.store.lanes ?? 1, async (number) => {
       if (this.known !== null || !seemsWhole(number, chain, sizes))
-        found.set(number, await this.missingInRound(number, sizes));
+        found.set(number, await this.missingInRound(positionIn(chain, number), sizes));
     });
     return numbers.flatMap((number) => [
-      ...(number > chain.first && this.isReplaced(number - 1) ? [new Damage(roundName(number - 1), "foreign")] : []),
+      ...(number > chain.first && this.isReplaced(number - 1)
+        ? [new Damage(roundName(positionIn(chain, number - 1)), "foreign")]
+        : []),
       ...(found.get(number) ?? []),
     ]);
   }
 
-  /** Another writer may have taken the number of a lost round. Only the successor shows that. */
+  /** In format 1, another writer may have taken the number of a lost round. Only the successor shows that. */
   private isReplaced(number: number): boolean {
     const [round, next] = [this.known?.get(number), this.known?.get(number + 1)];
     return round !== undefined && next !== undefined && next.previous !== round.hash;
   }
 
-  private async missingInRound(number: number, sizes: ReadonlyMap<string, number>): Promise<Damage[]> {
-    const bytes = sizes.get(roundName(number)) ?? 0;
+  private async missingInRound(position: Position, sizes: ReadonlyMap<string, number>): Promise<Damage[]> {
+    const { number } = position;
+    const bytes = sizes.get(roundName(position)) ?? 0;
     let round = this.known?.get(number);
     if (round?.bytes !== bytes || bytes === 0) {
-      const read = await this.rounds.find(number);
+      const read = await this.rounds.find(position);
       if (read instanceof Damage) return [read];
-      if (read.kind === "end" || read.hash !== (round ?? read).hash) return [new Damage(roundName(number), "foreign")];
+      if (read.hash !== (round ?? read).hash) return [new Damage(roundName(position), "foreign")];
       round = { bytes, hash: read.hash, previous: read.previous, parts: read.parts };
       this.known?.set(number, round);
     }
     const found: Damage[] = [];
     for (const part of round.parts) {
-      const name = partName(number, part);
+      const name = partName(position, part);
       if (sizes.get(name) !== part.bytes) found.push(...(await this.confirm(name, part)));
     }
     return found;
@@ -165,10 +170,11 @@ export class Presence {
 }
 
 /** Returns whether a listing has a round, and the parts that its chain has summarized. */
-function seemsWhole(number: number, { parts }: Chain, sizes: ReadonlyMap<string, number>): boolean {
-  if (!sizes.get(roundName(number))) return false;
+function seemsWhole(number: number, chain: Chain, sizes: ReadonlyMap<string, number>): boolean {
+  const [{ parts }, own] = [chain, roundName(positionIn(chain, number))];
+  if (!sizes.get(own)) return false;
   if (parts === undefined || number < parts.since) return true;
-  const prefix = `${roundName(number)}.`;
+  const prefix = `${own}.`;
   const listed = [...sizes].flatMap(([name, bytes]) =>
     name.startsWith(prefix) ? { sha256: name.slice(prefix.length), bytes } : [],
   );
@@ -198,7 +204,7 @@ export async function lastPresentMoment(
     const span = spans.findLast(({ first, isComplete }) => isComplete && first < number);
     if (span === undefined) continue;
     if (span.last < number) return span.to;
-    const before = await rounds.find(number - 1);
+    const before = await rounds.find(positionIn(chain, number - 1));
     return before instanceof Damage ? lastPresentMoment(rounds, chains, number - 1) : before.takenAt;
   }
   return null;

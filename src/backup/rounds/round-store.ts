@@ -1,23 +1,30 @@
 import { Damage, type Repository } from "../repository.ts";
 import {
+  type Chain,
   END,
   END_MARK,
   type EndMark,
+  following,
+  type Handover,
+  keyOfRound,
+  type Position,
   parseRound,
+  positionIn,
+  positionOf,
   ROUNDS_PER_FOLDER,
   type Round,
   roundFolder,
   roundName,
-  roundNumberOf,
   type Stored,
+  seal,
 } from "./round.ts";
 
 const PROBE = "conditional-writes";
 
 /** The end of the rounds. */
 export interface Head {
-  /** The highest number in use; 0 if there is none. */
-  readonly number: number;
+  /** The first free position. */
+  readonly next: Position;
   /** The newest intact round; null if there is none. */
   readonly round: Stored<Round> | null;
   readonly mark: EndMark | null;
@@ -34,50 +41,75 @@ export class RoundStore {
     this.repository = repository;
   }
 
-  /** Returns an object, or why it cannot be used. */
-  async find(number: number): Promise<Stored<Round | EndMark> | Damage> {
-    const { store, clusterId } = this.repository;
-    const name = roundName(number);
-    const bytes = await store.get(name);
-    const found = bytes && parseRound(bytes);
-    if (found === null) return new Damage(name, bytes === null ? "missing" : "damaged");
-    return found.number === number && found.clusterId === clusterId ? found : new Damage(name, "foreign");
+  /** Returns a round, or why it cannot be used. */
+  async find(position: Position): Promise<Stored<Round> | Damage> {
+    const found = await this.objectAt(position);
+    return found instanceof Damage || found.kind === "round" ? found : new Damage(roundName(position), "missing");
   }
 
-  /** Returns a round. Throws a `Damage`. */
-  async read(number: number): Promise<Stored<Round>> {
-    const found = await this.find(number);
+  /** Returns a round. Throws a `Damage`, also if it lacks the time `takenAt`: format 1 used numbers again. */
+  async read(position: Position, takenAt?: number): Promise<Stored<Round>> {
+    const found = await this.find(position);
     if (found instanceof Damage) throw found;
-    if (found.kind === "end") throw new Damage(roundName(number), "foreign");
+    if (found.takenAt !== (takenAt ?? found.takenAt)) throw new Damage(roundName(position), "foreign");
     return found;
   }
 
-  /** Returns the round that a summary or an end mark names. Another writer may have taken its number since. */
-  async readTakenAt(number: number, takenAt: number): Promise<Stored<Round>> {
-    const round = await this.read(number);
-    if (round.takenAt !== takenAt) throw new Damage(roundName(number), "foreign");
-    return round;
+  /** Returns the round that an end mark names. Throws a `Damage`. */
+  promoted({ round: number, roundGeneration: generation = "", takenAt }: EndMark): Promise<Stored<Round>> {
+    return this.read({ number, generation }, takenAt);
   }
 
-  /** Finds the end of the rounds, which is known to be at `from` or later. */
-  async head(from: number): Promise<Head> {
+  /** Returns the object that has a number, and its position. That is in a later generation after a handover. */
+  async resolve(position: Position): Promise<[Stored<Round | EndMark> | Damage, Position]> {
+    const found = await this.objectAt(position);
+    if (found instanceof Damage || found.kind !== "handover") return [found, position];
+    return this.resolve({ number: position.number, generation: found.successor });
+  }
+
+  /** Finds the end of the rounds, which is at or beyond that of the newest chain in the catalogue. */
+  async head(recorded: Chain | undefined): Promise<Head> {
     const { store } = this.repository;
-    let number = from;
-    for (let at = from; at <= number + 2 * ROUNDS_PER_FOLDER; at += ROUNDS_PER_FOLDER) {
-      for (const name of (await store.list(roundFolder(at))).keys())
-        if (name === roundName(roundNumberOf(name))) number = Math.max(number, roundNumberOf(name));
+    const { first = 1, last = 0 } = recorded ?? {};
+    const known = new Map<string, Position>();
+    for (let number = last; recorded && number >= Math.max(first, last - ROUNDS_PER_FOLDER); number--)
+      known.set(roundName(positionIn(recorded, number)), positionIn(recorded, number));
+    for (let [at, highest] = [last, last]; at <= highest + 2 * ROUNDS_PER_FOLDER; at += ROUNDS_PER_FOLDER) {
+      for (const position of [...(await store.list(roundFolder(at))).keys()].flatMap(
+        (name) => positionOf(name) ?? [],
+      )) {
+        known.set(roundName(position), position);
+        highest = Math.max(highest, position.number);
+      }
     }
+    // What a generation adds after its successor has begun sorts before that one's rounds, and is passed over.
+    const [top, ...earlier] = [...known.values()].sort((a, b) => (keyOfRound(a) < keyOfRound(b) ? 1 : -1));
+    const tail: (Stored<Round | EndMark> | Damage)[] = [];
+    let next = top ?? { number: 1, generation: "" };
     // A listing may be behind.
-    while ((await store.get(roundName(number + 1))) !== null) number++;
-    let mark = await this.separateMark();
-    let damage: Damage | null = null;
-    for (let at = number; at > Math.max(0, number - ROUNDS_PER_FOLDER); at--) {
-      const found = await this.find(at);
-      if (found instanceof Damage) damage = found;
-      else if (found.kind === "end") mark ??= found;
-      else return { number, round: found, mark, damage };
+    for (; ; next = following(next)) {
+      const [found, position] = await this.resolve(next);
+      next = position;
+      if (found instanceof Damage && found.state === "missing" && next !== top) break;
+      tail.unshift(found);
     }
-    return { number, round: null, mark, damage };
+    const isRound = (each: (typeof tail)[0]): each is Stored<Round> =>
+      !(each instanceof Damage) && each.kind === "round";
+    for (let below = top?.number; !tail.some(isRound) && tail.length < ROUNDS_PER_FOLDER;) {
+      const position = earlier.find(({ number }) => number < below);
+      if (position === undefined) break;
+      tail.push((await this.resolve(position))[0]);
+      below = position.number;
+    }
+    const round = tail.find(isRound) ?? null;
+    const beyond = round === null ? tail : tail.slice(0, tail.indexOf(round));
+    const marks = beyond.filter((each): each is Stored<EndMark> => !(each instanceof Damage) && each.kind === "end");
+    let damage = beyond.findLast((each) => each instanceof Damage) ?? null;
+    if (round !== null && round.number + 1 < next.number - marks.length) {
+      const [found] = await this.resolve(following(round));
+      if (found instanceof Damage) damage = found;
+    }
+    return { next, round, mark: (await this.separateMark()) ?? marks.at(0) ?? null, damage };
   }
 
   /** Returns whether the store refuses to replace an object when it is asked to. */
@@ -88,10 +120,34 @@ export class RoundStore {
   }
 
   /** Returns the mark that ends the backup before a round; "undecided" if a promotion has only begun, or else null. */
-  async endBefore(number: number): Promise<EndMark | "undecided" | null> {
-    const found = await this.find(number);
+  async endBefore(position: Position): Promise<EndMark | "undecided" | null> {
+    const found = await this.objectAt(position);
     if (!(found instanceof Damage) && found.kind === "end") return found;
     return (await this.hasBallots()) ? ((await this.separateMark()) ?? "undecided") : null;
+  }
+
+  /** Stores a round. Returns false if the backup has ended, or has been handed over. It can be repeated. */
+  async append(position: Position, bytes: Uint8Array): Promise<boolean> {
+    const { store } = this.repository;
+    if (!(await this.isConditional()) && (await this.hasBallots())) return false;
+    if (await store.putNew(roundName(position), bytes)) return true;
+    return Buffer.compare((await store.get(roundName(position))) ?? new Uint8Array(0), bytes) === 0;
+  }
+
+  /** Stores a handover or an end mark, unless another object has its position. It can be repeated. */
+  async close(closing: Handover | EndMark): Promise<void> {
+    const { store } = this.repository;
+    // Some servers ignore the condition of a write.
+    if ((await store.get(roundName(closing))) === null) await store.putNew(roundName(closing), seal(closing));
+  }
+
+  private async objectAt(position: Position): Promise<Stored<Round | EndMark | Handover> | Damage> {
+    const { store, clusterId } = this.repository;
+    const name = roundName(position);
+    const bytes = await store.get(name);
+    const found = bytes && parseRound(bytes);
+    if (found === null) return new Damage(name, bytes === null ? "missing" : "damaged");
+    return roundName(found) === name && found.clusterId === clusterId ? found : new Damage(name, "foreign");
   }
 
   private async separateMark(): Promise<EndMark | null> {
@@ -104,21 +160,5 @@ export class RoundStore {
   /** A ballot may have decided on its moment, so it ends the backup even if its node has died. */
   private async hasBallots(): Promise<boolean> {
     return (await this.repository.store.list(END)).size > 0;
-  }
-
-  /** Stores a round. Returns false if the backup has ended, or another object has that number. It can be repeated. */
-  async append(number: number, bytes: Uint8Array): Promise<boolean> {
-    if (!(await this.isConditional()) && (await this.hasBallots())) return false;
-    return this.take(number, bytes);
-  }
-
-  /** Stores a sealed object under a number. Returns false if another object has that number. It can be repeated. */
-  async take(number: number, bytes: Uint8Array): Promise<boolean> {
-    const { store } = this.repository;
-    const name = roundName(number);
-    // Some servers ignore the condition of a write.
-    const existing = await store.get(name);
-    if (existing === null && (await store.putNew(name, bytes))) return true;
-    return Buffer.compare(existing ?? (await store.get(name)) ?? new Uint8Array(0), bytes) === 0;
   }
 }

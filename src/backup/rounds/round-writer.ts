@@ -7,9 +7,11 @@ import type { MetadataImage } from "../../core/metadata/image.ts";
 import { hasClusterHold } from "../../core/metadata/retention-hold.ts";
 import { loadDigest } from "../../runtime/codecs/digest.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { withChain } from "../catalogue/catalogue.ts";
 import { isSameCluster } from "../history.ts";
 import { Damage } from "../repository.ts";
 import { requireRestorable } from "../restored-records.ts";
+import { Claim } from "./claim.ts";
 import { holdAfter } from "./holds.ts";
 import { LogTail, newEntry } from "./log-tail.ts";
 import { foundationOf } from "./moment.ts";
@@ -18,11 +20,11 @@ import type { KnownRounds } from "./presence.ts";
 import { type NewBase, rebase } from "./rebase.ts";
 import {
   type Chain,
-  chainName,
   type EndMark,
   hashOf,
   momentText,
   type Piece,
+  type Position,
   partName,
   partSum,
   type Round,
@@ -31,7 +33,7 @@ import {
 } from "./round.ts";
 import { RoundReader } from "./round-reader.ts";
 import type { RoundStore } from "./round-store.ts";
-import { type Timeline, withSpan } from "./timeline.ts";
+import { Timeline, withSpan } from "./timeline.ts";
 
 /** Time between the rounds of an idle cluster, in ms. */
 const IDLE_MS = 60_000;
@@ -56,7 +58,7 @@ interface State {
   readonly logs: readonly RoundLog[];
 }
 
-/** Appends rounds. It needs no lease, because only one writer can take each number. */
+/** Appends the rounds of one generation. It needs no lease, because a later writer takes over from it. */
 export class RoundWriter {
   /** Number of the next round. */
   next: number;
@@ -71,6 +73,9 @@ export class RoundWriter {
   readonly rounds: RoundStore;
   readonly known: KnownRounds = new Map();
   private readonly context: WriterContext;
+  private readonly claim: Claim;
+  /** The chain of the place's last round, which may be damaged. */
+  private lastChain: Chain | undefined;
   private readonly logReader: LogReader;
   private readonly reader: RoundReader;
   private readonly buffers: Uint8Array[] = [];
@@ -78,12 +83,13 @@ export class RoundWriter {
   private state: State | null = null;
   private last: (Round & { readonly hash: string }) | null;
   private wasIdle = false;
-  private isFirst = true;
 
-  private constructor(context: WriterContext, { rounds, head }: Timeline) {
+  private constructor(context: WriterContext, claim: Claim, { rounds, head, chains }: Timeline) {
+    this.claim = claim;
+    this.lastChain = chains.at(-1);
     this.context = context;
     this.rounds = rounds;
-    this.next = head.number + 1;
+    this.next = head.next.number;
     this.last = head.round;
     this.logReader = new LogReader(context.admin, loadDigest());
     this.logReader.highestProducerId = head.round?.highestProducerId ?? -1;
@@ -91,10 +97,10 @@ export class RoundWriter {
   }
 
   /** Continues after the newest round. If that is damaged, the writer needs a new base first. */
-  static async resume(context: WriterContext, timeline: Timeline): Promise<RoundWriter> {
-    const { round, mark, damage } = timeline.head;
-    const writer = new RoundWriter(context, timeline);
-    if (mark !== null) throw writer.endedFailure(mark);
+  static async resume(context: WriterContext, earlier: Timeline): Promise<RoundWriter> {
+    const [claim, timeline] = await takeOver(context, earlier);
+    const { round, damage } = timeline.head;
+    const writer = new RoundWriter(context, claim, timeline);
     try {
       if (damage !== null) throw damage;
       if (round === null) return writer;
@@ -114,16 +120,23 @@ export class RoundWriter {
 
   /** Lets the following rounds build on a new base. */
   async adopt(fresh: NewBase): Promise<void> {
-    const { state, cut, next, logReader } = this;
+    const { state, cut, next, logReader, lastChain } = this;
     const { manifest: base } = fresh;
     const logs = await rebase(fresh, state && cut && { ...state, cut, lostRound: this.lostRound }, next, logReader);
     const first = logs.reduce((lowest, { since }) => Math.min(lowest, since), next);
     const { since = next, sums = {} } = state?.chain.parts ?? {};
     const parts = { since, sums: Object.fromEntries(Object.entries(sums).filter(([round]) => Number(round) >= first)) };
     const baseToken = base.restoredClusterId;
-    const chain: Chain = { base: base.id, baseToken, first, last: next - 1, spans: [], hold: null, parts };
-    for (const each of [this.last?.chain ?? [], chain].flat())
-      await this.context.persist(() => this.rounds.repository.store.put(chainName(each.base), seal(each)));
+    const all = state?.chain.generations ?? [];
+    const generations = all.slice(
+      Math.max(
+        0,
+        all.findLastIndex(({ number }) => number <= first),
+      ),
+    );
+    const chain: Chain = { base: base.id, baseToken, first, last: next - 1, generations, spans: [], hold: null, parts };
+    if (lastChain !== undefined)
+      await this.context.persist(() => this.rounds.repository.catalogue.record(withChain(lastChain)));
     logReader.highestProducerId = Math.max(logReader.highestProducerId, base.highestProducerId ?? -1);
     this.state = { base, chain, logs, image: state?.image ?? fresh.cut.image };
   }
@@ -131,7 +144,7 @@ export class RoundWriter {
   /** Writes a round. Returns null if nothing has changed, and no round is due. */
   async write(isLast: boolean): Promise<Round | null> {
     const { persist, intervalMs } = this.context;
-    const { next: number, last, rounds } = this;
+    const { next: number, last, rounds, position } = this;
     const state = this.state as State;
     const entries = new Map(state.logs.map((log) => [keyOf(log), log]));
     const saved = new Map(state.base.logs.map((log) => [keyOf(log), log]));
@@ -139,7 +152,7 @@ export class RoundWriter {
       new LogTail(entries.get(keyOf(name)) ?? newEntry(name, 0, [], number), saved.get(keyOf(name)), number);
     const packer = new Parts((part, bytes) => {
       this.context.onProgress?.(bytes.length);
-      return persist(() => rounds.repository.store.put(partName(number, part), bytes));
+      return persist(() => rounds.repository.store.put(partName(position, part), bytes));
     }, this.buffers);
     const reading = await this.reader.read(newTail, packer);
     const { parts, body } = await packer.finish();
@@ -158,16 +171,18 @@ export class RoundWriter {
     const span = { first: number, last: number, from: takenAt, to: takenAt, isComplete: flaw === null };
     const spans = withSpan(state.chain.spans, span, intervalMs);
     const { since = number, sums = {} } = state.chain.parts ?? {};
+    const { generations = [] } = state.chain;
     const chain: Chain = {
       ...state.chain,
       last: number,
+      generations: generations.at(-1)?.generation === position.generation ? generations : [...generations, position],
       spans,
       hold: holdAfter(state.chain.hold, state, reading),
       parts: { since, sums: parts.length === 0 ? sums : { ...sums, [number]: partSum(parts) } },
     };
     const round: Round = {
       kind: "round",
-      number,
+      ...position,
       clusterId: cut.clusterId,
       previous: last?.number === number - 1 ? last.hash : "",
       takenAt,
@@ -186,13 +201,16 @@ export class RoundWriter {
       pieces: tails.flatMap(({ pieces }, log) => pieces.map((placement): Piece => [log, ...placement])),
     };
     const bytes = seal(round, body);
-    if (!(await persist(() => rounds.append(number, bytes)))) throw (await this.findEnd()) ?? this.displacedFailure();
-    if (this.isFirst && !(await rounds.isConditional())) this.context.warn(unconditionalText(rounds));
-    this.isFirst = false;
+    const isOwn = (await persist(() => rounds.append(position, bytes))) && (await persist(() => this.claim.holds()));
+    if (!isOwn) throw (await this.findEnd()) ?? displacedFailure(rounds);
     this.known.set(number, { bytes: bytes.length, hash: hashOf(bytes), previous: round.previous, parts });
-    this.state = { base: state.base, chain, image, logs };
+    [this.state, this.lastChain] = [{ base: state.base, chain, image, logs }, chain];
     [this.last, this.next, this.wasIdle] = [{ ...round, hash: hashOf(bytes) }, number + 1, isIdle];
     return round;
+  }
+
+  private get position(): Position {
+    return { generation: this.claim.generation, number: this.next };
   }
 
   private async takeCut(): Promise<Cut> {
@@ -213,29 +231,47 @@ export class RoundWriter {
   }
 
   private async findEnd(): Promise<Failure | null> {
-    const end = await this.rounds.endBefore(this.next);
-    if (end !== "undecided") return end && this.endedFailure(end);
+    const end = await this.rounds.endBefore(this.position);
+    if (end !== "undecided") return end && endedFailure(this.rounds, end);
     return new BackupEnded(
       `The backup in ${this.rounds.repository.store.location} has ended: \`holdfast backup promote\` has begun.`,
       "If that was interrupted, repeat it. To go on without a promotion, back up into another directory or prefix.",
     );
   }
-
-  private displacedFailure(): Failure {
-    const { location } = this.rounds.repository.store;
-    return new Failure(`Another \`holdfast backup run\` is writing to ${location}.`, "Run only one for each place.");
-  }
-
-  private endedFailure({ takenAt, restoredClusterId }: EndMark): Failure {
-    return new BackupEnded(
-      `The backup in ${this.rounds.repository.store.location} has ended: its moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`,
-      "Keep clients away from the old cluster. Back up the new one into another directory or prefix.",
-    );
-  }
 }
 
-function unconditionalText({ repository: { store } }: RoundStore): string {
-  return `${store.location} has no conditional writes (If-None-Match), so a second \`holdfast backup run\` could overwrite rounds. Make sure that only one runs.`;
+/** Ends the last generation with a handover to a new one. Returns that one's claim, and all that precedes it. */
+async function takeOver({ persist }: WriterContext, earlier: Timeline): Promise<[Claim, Timeline]> {
+  const { rounds } = earlier;
+  const { repository } = rounds;
+  if (earlier.head.mark !== null) throw endedFailure(rounds, earlier.head.mark);
+  // Earlier releases must refuse the place before it has a round that they would not see.
+  if (earlier.catalogue.stamp !== "current") await persist(() => repository.catalogue.record());
+  const claim = await persist(() => Claim.after(repository.store, earlier.head.next.generation));
+  const { generation: successor } = claim;
+  while (await persist(() => claim.holds())) {
+    const timeline = await persist(() => Timeline.read(repository));
+    const { mark, next } = timeline.head;
+    if (mark !== null) throw endedFailure(rounds, mark);
+    if (next.generation > successor) break;
+    if (next.generation === successor) return [claim, timeline];
+    await persist(() => rounds.close({ kind: "handover", clusterId: repository.clusterId, ...next, successor }));
+  }
+  throw displacedFailure(rounds);
+}
+
+function displacedFailure({ repository: { store } }: RoundStore): Failure {
+  return new Failure(
+    `Another \`holdfast backup run\` is writing to ${store.location}.`,
+    "Run only one for each place.",
+  );
+}
+
+function endedFailure({ repository: { store } }: RoundStore, { takenAt, restoredClusterId }: EndMark): Failure {
+  return new BackupEnded(
+    `The backup in ${store.location} has ended: its moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`,
+    "Keep clients away from the old cluster. Back up the new one into another directory or prefix.",
+  );
 }
 
 function isUnchanged(log: RoundLog, before: RoundLog | undefined): boolean {

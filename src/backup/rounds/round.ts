@@ -10,15 +10,22 @@ import {
 } from "../../admin/backup/manifest.ts";
 import { isUuid, type Uuid } from "../../core/base/uuid.ts";
 
-export const CHAINS = "chains";
-/** The folder of the end mark in a store without conditional writes, where no round can replace it. */
+/** The folder with a copy of the end mark, which no round can replace. */
 export const END = "end";
 export const END_MARK: string = `${END}/mark`;
 /** The newest round is found by listing a few folders, however many rounds there are. */
 export const ROUNDS_PER_FOLDER = 100;
+/** The last time that a `Date` can hold, in ms since 1970. */
+export const MAX_TIME_MS = 8.64e15;
 const HASH_BYTES = 64;
 const HEADER_AT = HASH_BYTES + 4;
 const MAX_HEADER_BYTES = 256 * 1024 * 1024;
+
+/** Names a round. Each writer has its own generation, and continues its parent's numbers. That of format 1 is "". */
+export interface Position {
+  readonly generation: string;
+  readonly number: number;
+}
 
 /** A log at a round's moment: the first `chunks` of the base, and then its pieces in the rounds from `since` on. */
 export interface RoundLog extends LogName {
@@ -64,6 +71,8 @@ export interface Chain {
   /** The rounds that its moments need. The first ones were written while the base was copied. */
   readonly first: number;
   readonly last: number;
+  /** The generation of each of these rounds is the last one that begins at or before it. Format 1 has none. */
+  readonly generations?: readonly Position[];
   readonly spans: readonly Span[];
   readonly hold: Hold | null;
   /**
@@ -76,9 +85,8 @@ export interface Chain {
 /** Consecutive batches of `logs[log]` in `parts[part]`, or in the round's own body if there is no such part. */
 export type Piece = readonly [log: number, part: number, position: number, bytes: number];
 
-export interface Round {
+export interface Round extends Position {
   readonly kind: "round";
-  readonly number: number;
   readonly clusterId: string;
   /** Hash of the previous round; empty if the writer could not read one. */
   readonly previous: string;
@@ -99,11 +107,18 @@ export interface Round {
 }
 
 /** Takes the place of the next round, so that no writer can continue, and names the moment that all nodes promote. */
-export interface EndMark extends Pick<Round, "number" | "clusterId" | "takenAt" | "restoredClusterId"> {
+export interface EndMark extends Position, Pick<Round, "clusterId" | "takenAt" | "restoredClusterId"> {
   readonly kind: "end";
   readonly round: number;
+  readonly roundGeneration?: string;
   /** Present if the place lists the nodes that are promoted. */
   readonly listsNodes?: true;
+}
+
+/** Takes the place of a generation's next round, and names the generation that continues with that number. */
+export interface Handover extends Position, Pick<Round, "clusterId"> {
+  readonly kind: "handover";
+  readonly successor: string;
 }
 
 export type Stored<Header> = Header & { readonly hash: string; readonly body: Uint8Array };
@@ -112,12 +127,36 @@ export function roundFolder(number: number): string {
   return `rounds/${String(Math.floor(number / ROUNDS_PER_FOLDER)).padStart(8, "0")}`;
 }
 
-export function roundName(number: number): string {
-  return `${roundFolder(number)}/${String(number).padStart(10, "0")}`;
+/** Returns a text by which rounds sort in the order of their history. */
+export function keyOfRound({ generation, number }: Position): string {
+  return `${generation && `${generation}-`}${String(number).padStart(10, "0")}`;
 }
 
-export function partName(number: number, { sha256 }: StoredObject): string {
-  return `${roundName(number)}.${sha256}`;
+export function roundName(position: Position): string {
+  return `${roundFolder(position.number)}/${keyOfRound(position)}`;
+}
+
+/** Reverses `roundName` and `keyOfRound`. Returns null for any other text. */
+export function positionOf(name: string): Position | null {
+  const [, generation = "", number] = /(?:^|\/)(?:(g[0-9a-f]{16})-)?(\d{10})$/.exec(name) ?? [];
+  return number === undefined ? null : { generation, number: Number(number) };
+}
+
+export function positionIn({ generations = [] }: Pick<Chain, "generations">, number: number): Position {
+  return { generation: generations.findLast((start) => start.number <= number)?.generation ?? "", number };
+}
+
+/** Returns the key of a chain's last round. */
+export function endOf(chain: Chain): string {
+  return keyOfRound(positionIn(chain, chain.last));
+}
+
+export function following({ generation, number }: Position): Position {
+  return { generation, number: number + 1 };
+}
+
+export function partName(round: Position, { sha256 }: StoredObject): string {
+  return `${roundName(round)}.${sha256}`;
 }
 
 /** Returns a checksum of the names and sizes of a round's parts; 0 if there are none. */
@@ -127,17 +166,7 @@ export function partSum(parts: readonly StoredObject[]): number {
 
 /** Returns the number of the round to which an object belongs; NaN if it is not ours. */
 export function roundNumberOf(name: string): number {
-  return Number(/\/(\d{10})(\.[\w.-]+)?$/.exec(name)?.[1]);
-}
-
-export function chainName(base: number): string {
-  return `${CHAINS}/${String(base).padStart(6, "0")}`;
-}
-
-/** Reverses `chainName`. Returns null for any other object. */
-export function baseOfChain(name: string): number | null {
-  const base = Number(name.slice(CHAINS.length + 1));
-  return Number.isSafeInteger(base) && base > 0 && name === chainName(base) ? base : null;
+  return Number(/[/-](\d{10})(\.[\w.-]+)?$/.exec(name)?.[1]);
 }
 
 /** Returns the SHA-256 of the rest in hexadecimal, the header's length, the header as gzipped JSON, and the body. */
@@ -169,10 +198,13 @@ export function unseal<Header>(bytes: Uint8Array, isValid: (header: Stored<Heade
 }
 
 /** Hashes and topic names become paths, so a correct checksum is not enough. */
-export function parseRound(bytes: Uint8Array): Stored<Round | EndMark> | null {
-  return unseal<Round | EndMark>(bytes, (header) => {
-    if (!areCounts(header.number, header.takenAt) || !isUuid(header.restoredClusterId)) return false;
-    if (header.kind === "end") return areCounts(header.round);
+export function parseRound(bytes: Uint8Array): Stored<Round | EndMark | Handover> | null {
+  const found = unseal<Round | EndMark | Handover>(bytes, (header) => {
+    const { generation = "", number } = header;
+    if (!areCounts(number) || !isGeneration(generation)) return false;
+    if (header.kind === "handover") return isGeneration(header.successor) && header.successor > generation;
+    if (!areCounts(header.takenAt) || !isUuid(header.restoredClusterId)) return false;
+    if (header.kind === "end") return areCounts(header.round) && isGeneration(header.roundGeneration ?? "");
     const { kind, logs, parts, pieces, body, chain, metadata } = header;
     const isInside = ([log, part, position, size]: Piece): boolean =>
       areCounts(log, part, position, size) &&
@@ -182,14 +214,21 @@ export function parseRound(bytes: Uint8Array): Stored<Round | EndMark> | null {
       kind === "round" &&
       areCounts(metadata.round) &&
       isValidChain(chain) &&
+      chain.spans.length > 0 &&
       logs.every((log) => isValidLog(log) && areCounts(log.chunks, log.since)) &&
       parts.every(isValidObject) &&
       pieces.every(isInside)
     );
   });
+  return found && { ...found, generation: found.generation ?? "" };
 }
 
-export function isValidChain({ base, first, last, spans, parts }: Chain): boolean {
+function isGeneration(name: string): boolean {
+  return typeof name === "string" && /^(g[0-9a-f]{16})?$/.test(name);
+}
+
+export function isValidChain({ base, first, last, generations = [], spans, parts }: Chain): boolean {
+  if (!generations.every(({ generation, number }) => isGeneration(generation) && areCounts(number))) return false;
   if (parts !== undefined && !areCounts(parts.since, ...Object.values(parts.sums))) return false;
   return areCounts(base, first, last) && spans.every((span) => areCounts(span.first, span.last, span.from, span.to));
 }

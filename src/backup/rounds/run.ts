@@ -167,8 +167,7 @@ class Run {
     if (round.flaw !== null) service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
     else service.resolve("round", `The moments are complete from ${momentText(round.takenAt)} on.`);
     const isDue = this.audit.isDue(round) && !this.jobs.has("report");
-    // The next base stores this summary too, so the rounds wait for it.
-    if (isDue || isLast) await this.audit.storeSummary(round.chain);
+    if (isDue || isLast) await this.audit.recordProgress(round.chain);
     if (isDue) void this.start("report", () => this.audit.check(round));
   }
 

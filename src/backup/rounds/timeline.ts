@@ -1,113 +1,53 @@
 import { objectsOf } from "../../admin/backup/manifest.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { inOrder, liveIn } from "../catalogue/catalogue.ts";
+import type { StoredCatalogue } from "../catalogue/catalogue-store.ts";
 import { objectName } from "../object-files.ts";
-import { inParallel } from "../parallel.ts";
-import { Damage, manifestName, type Repository } from "../repository.ts";
+import { Damage, type Repository } from "../repository.ts";
+import { manifestName } from "../store.ts";
 import { lastPresentMoment } from "./presence.ts";
 import {
-  CHAINS,
   type Chain,
-  chainName,
-  isValidChain,
   momentText,
+  positionIn,
+  positionOf,
   type Round,
   roundName,
   roundNumberOf,
   type Span,
   type Stored,
-  unseal,
 } from "./round.ts";
 import { type Head, RoundStore } from "./round-store.ts";
 
-const MAX_SKIPPED_ROUNDS = 5;
-
-type Summaries = Pick<Timeline, "chains" | "damaged" | "recovered">;
-
-/** The moments of a continuous backup, as the chains' summaries and the newest round describe them. */
+/** The moments of a continuous backup, as the catalogue and the newest round describe them. */
 export class Timeline {
   readonly rounds: RoundStore;
+  readonly catalogue: StoredCatalogue;
   readonly head: Head;
   /** The chains, oldest first, including those whose base has been removed. */
   readonly chains: readonly Chain[];
-  /** Names of the damaged summaries. */
-  readonly damaged: readonly string[];
   /** The chains that can be restored. */
   readonly live: readonly Chain[];
-  /** The chains whose summary is missing. Their last round has it too. */
-  readonly recovered: readonly Chain[];
 
-  private constructor(rounds: RoundStore, head: Head, { chains, damaged, recovered }: Summaries, ids: number[]) {
-    this.recovered = recovered;
+  private constructor(rounds: RoundStore, catalogue: StoredCatalogue, head: Head) {
     this.rounds = rounds;
+    this.catalogue = catalogue;
     this.head = head;
-    this.chains = chains;
-    this.damaged = damaged;
-    this.live = chains.filter((chain) => ids.includes(chain.base) || chain === head.round?.chain);
+    const versions = inOrder([...chainsIn(catalogue), ...(head.round === null ? [] : [head.round.chain])]);
+    const chains = inOrder([...new Map(versions.map((chain) => [chain.base, chain])).values()]);
+    this.chains = chains.map((chain) => (chain === chains.at(-1) ? withDamagedRounds(chain, head) : chain));
+    const ids = new Set(liveIn(catalogue).map(({ id }) => id));
+    this.live = this.chains.filter((chain) => ids.has(chain.base) || chain === this.chains.at(-1));
   }
 
-  /** `retired` are removed bases whose rounds are still there, so that their lost summaries are recovered too. */
-  static async read(repository: Repository, retired: readonly number[] = []): Promise<Timeline> {
-    const { store } = repository;
-    const byBase = new Map<number, Chain>();
-    const damaged: string[] = [];
-    const names = [...(await store.list(CHAINS)).keys()].filter((name) => /\/\d+$/.test(name));
-    await inParallel(names, store.lanes ?? 1, async (name) => {
-      const bytes = await store.get(name);
-      const chain = bytes && unseal<Chain>(bytes, (each) => isValidChain(each) && chainName(each.base) === name);
-      if (chain !== null) byBase.set(chain.base, chain);
-      else if (bytes !== null) damaged.push(name);
-    });
+  static async read(repository: Repository): Promise<Timeline> {
     const rounds = new RoundStore(repository);
-    const head = await rounds.head(Math.max(0, ...[...byBase.values()].map(({ last }) => last)));
-    if (head.round !== null) byBase.set(head.round.chain.base, head.round.chain);
-    const ids = byBase.size === 0 ? [] : await repository.ids();
-    const chains = [...byBase.values()].sort(byLastRound);
-    const unsummarized = [...ids, ...retired].filter((id) => !names.includes(chainName(id)));
-    for (let at = chains.length - 1; at >= 0; at--) {
-      const unknown = unsummarized.filter((id) => !chains.some(({ base }) => base === id));
-      const before = await Timeline.chainBetween(rounds, chains, at, unknown);
-      if (before === null) continue;
-      const outdated = chains.findIndex(({ base }) => base === before.base);
-      chains.splice(at, 0, before);
-      if (outdated >= 0) chains.splice(outdated, 1);
-      else at++;
-    }
-    chains.sort(byLastRound);
-    const whole = chains.map((chain, at) => Timeline.withLostRounds(chain, chains.at(at + 1), ids));
-    const recovered = whole.filter(({ base }) => unsummarized.includes(base));
-    return new Timeline(rounds, head, { chains: whole, damaged, recovered }, ids);
-  }
-
-  /**
-   * Returns the chain that ends just before `chains[at]`, if those before it end earlier; otherwise null. It is one of
-   * the `candidates`, or the whole of an earlier chain, whose summary a delayed writer has replaced.
-   */
-  static async chainBetween(
-    rounds: RoundStore,
-    chains: readonly Chain[],
-    at: number,
-    candidates: readonly number[],
-  ): Promise<Chain | null> {
-    // A base that never got a round accounts for none of the numbers before it.
-    const above = chains.slice(0, at).findLast(({ spans }) => spans.length > 0)?.last ?? 0;
-    const last = firstOwnRound(chains[at]) - 1;
-    if (last <= above) return null;
-    const bases = candidates.concat(chains.slice(0, at).map(({ base }) => base));
-    // The last rounds may be missing too.
-    for (let number = last; bases.length > 0 && number > Math.max(above, last - MAX_SKIPPED_ROUNDS); number--) {
-      const found = await rounds.find(number);
-      if (found instanceof Damage) continue;
-      return found.kind === "round" && bases.includes(found.chain.base) ? found.chain : null;
-    }
-    return null;
-  }
-
-  /** If no backup between two chains has been removed, the numbers between them are rounds that the first has lost. */
-  static withLostRounds(chain: Chain, next: Chain | undefined, ids: readonly number[]): Chain {
-    // A writer that is killed before a chain's first round continues the chain before it.
-    if (next === undefined || chain.spans.length === 0 || firstOwnRound(next) <= chain.last + 1) return chain;
-    const between = ids.filter((id) => id > chain.base && id < next.base);
-    return between.length === next.base - chain.base - 1 ? { ...chain, last: firstOwnRound(next) - 1 } : chain;
+    const catalogue = await repository.catalogue.read();
+    const recorded = chainsIn(catalogue).at(-1);
+    const head = await rounds.head(recorded);
+    // A writer records the end of a chain before it begins the next, which may have been a moment ago.
+    const isCurrent = head.round === null || head.round.chain.base === recorded?.base;
+    return new Timeline(rounds, isCurrent ? catalogue : await repository.catalogue.read(), head);
   }
 
   get spans(): Span[] {
@@ -122,7 +62,6 @@ export class Timeline {
     const { head } = this;
     if (head.damage !== null && timeMs > (head.round?.takenAt ?? this.spans.at(-1)?.to ?? 0)) throw head.damage;
     const spans = this.candidatesFor(timeMs, allowsIncomplete);
-    if (spans.length === 0) this.requireSummaryAfter(undefined);
     const found: (Stored<Round> | null)[] = [];
     for (const span of spans) found.push(span && (await this.lastIn(span, timeMs)));
     if (found.length <= 1) return found.at(0) ?? null;
@@ -154,41 +93,32 @@ export class Timeline {
 
   private async lastIn(span: Span, timeMs: number): Promise<Stored<Round>> {
     const { rounds } = this;
-    if (span.to < timeMs) this.requireSummaryAfter(span);
-    for (const { spans, last } of this.live) {
-      const end = spans.at(-1);
+    const own = this.live.find(({ spans }) => spans.includes(span)) as Chain;
+    for (const chain of this.live.slice(this.live.indexOf(own))) {
+      const { last, to } = chain.spans[chain.spans.length - 1];
       // A lost round may be the better moment.
-      if (end !== undefined && end.last < last && end.last >= span.last && end.to < timeMs) await rounds.read(last);
+      if (last < chain.last && to < timeMs) await rounds.read(positionIn(chain, last + 1));
     }
-    if (span.to <= timeMs) return rounds.readTakenAt(span.last, span.to);
-    let found = await rounds.readTakenAt(span.first, span.from);
+    if (span.to <= timeMs) return rounds.read(positionIn(own, span.last), span.to);
+    let found = await rounds.read(positionIn(own, span.first), span.from);
     let damage: Damage | null = null;
     for (let above = span.last; above - found.number > 1;) {
       const middle = Math.floor((found.number + above) / 2);
-      const probe = await rounds.find(middle);
+      const probe = await rounds.find(positionIn(own, middle));
       if (probe instanceof Damage) [above, damage] = [middle, probe];
-      else if (probe.kind === "round" && probe.takenAt <= timeMs) found = probe;
+      else if (probe.takenAt <= timeMs) found = probe;
       else [above, damage] = [middle, null];
     }
     if (found.takenAt === timeMs) return found;
     if (damage !== null) throw damage;
-    if (found.number + 1 < span.last) await this.requireContinued(found.number + 1);
-    return found;
-  }
-
-  /** Throws a `Damage` if the next round continues another of this number, which may have been the better moment. */
-  private async requireContinued(number: number): Promise<void> {
-    const [own, next] = [await this.rounds.find(number), await this.rounds.find(number + 1)];
-    if (own instanceof Damage || next instanceof Damage || next.kind !== "round") return;
-    if (next.previous !== own.hash) throw new Damage(roundName(number), "foreign");
-  }
-
-  /** Throws a `Damage` if the summary that follows a span is damaged, because it may have a better moment. */
-  private requireSummaryAfter(span: Span | undefined): void {
-    const at = this.live.findIndex(({ spans }) => span !== undefined && spans.includes(span));
-    const [own, next] = [this.live[at], this.live[at + 1]].map((chain) => chainName(chain?.base ?? 0));
-    const name = this.damaged.find((each) => each > own && each < next);
-    if (name !== undefined) throw new Damage(name, "damaged");
+    if (found.number + 1 === span.last) return found;
+    // Format 1 used numbers again, so the next round may have replaced the better moment.
+    const [next, after] = [
+      await rounds.find(positionIn(own, found.number + 1)),
+      await rounds.find(positionIn(own, found.number + 2)),
+    ];
+    if (next instanceof Damage || after instanceof Damage || after.previous === next.hash) return found;
+    throw new Damage(roundName(next), "foreign");
   }
 
   /** Adds the last good moment to a `Damage`. Returns any other error unchanged. */
@@ -214,19 +144,21 @@ export class Timeline {
   }
 
   private async needs(base: number, object: string): Promise<boolean> {
-    if (object.startsWith(CHAINS)) return chainName(base) >= object;
     const manifest = await this.rounds.repository.manifest(base);
     return manifest === null || [manifestName(base), ...objectsOf(manifest).map(objectName)].includes(object);
   }
 }
 
-/** Of two writers, the one with the earlier base may have outlasted the other. */
-function byLastRound(a: Chain, b: Chain): number {
-  return a.last - b.last || a.base - b.base;
+function chainsIn({ backups }: StoredCatalogue): Chain[] {
+  return inOrder(backups.flatMap(({ chain }) => chain ?? []));
 }
 
-function firstOwnRound({ spans, last }: Chain): number {
-  return spans.at(0)?.first ?? last + 1;
+/** Adds the unreadable rounds at the head to the newest chain, which keeps them as a gap after its last span. */
+function withDamagedRounds(chain: Chain, { damage, next, mark }: Head): Chain {
+  const [first, last] = [positionOf(damage?.object ?? ""), (mark ?? next).number - 1];
+  if (first === null || last <= chain.last) return chain;
+  const isNew = first.number > chain.last && first.generation !== positionIn(chain, first.number).generation;
+  return { ...chain, last, generations: [...(chain.generations ?? []), ...(isNew ? [first] : [])] };
 }
 
 /** Time without a round that counts as an outage, beyond the writer's interval, in ms. */

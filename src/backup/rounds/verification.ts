@@ -2,16 +2,17 @@ import { objectsOf } from "../../admin/backup/manifest.ts";
 import type { Failure } from "../../runtime/failure.ts";
 import { objectName } from "../object-files.ts";
 import { inParallel } from "../parallel.ts";
-import { Damage, manifestName } from "../repository.ts";
+import { Damage } from "../repository.ts";
+import { manifestName } from "../store.ts";
 import { distinct, NOT_NEEDED } from "./presence.ts";
-import { type Chain, partName, roundName } from "./round.ts";
+import { type Chain, partName, positionIn, roundName } from "./round.ts";
 import type { RoundStore } from "./round-store.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Reads each object that any moment needs. Returns all problems; the first of each chain names the last good moment. */
 export async function verifyTimeline(timeline: Timeline, onProgress: (bytes: number) => void): Promise<string[]> {
   const { rounds, head } = timeline;
-  const groups = timeline.damaged.map((name) => [new Damage(name, "damaged")]);
+  const groups: Damage[][] = [];
   const checked = new Set<string>();
   const unneeded: Damage[] = [];
   for (const chain of timeline.live) groups.push(await verifyChain(rounds, chain, { checked, unneeded }, onProgress));
@@ -28,11 +29,12 @@ export async function verifyTimeline(timeline: Timeline, onProgress: (bytes: num
 /** `checked` has the hashes of the bases' objects that have been read, and `unneeded` gets their unusable metadata. */
 async function verifyChain(
   rounds: RoundStore,
-  { base, baseToken, first, last }: Chain,
+  chain: Chain,
   { checked, unneeded }: { readonly checked: Set<string>; readonly unneeded: Damage[] },
   onProgress: (bytes: number) => void,
 ): Promise<Damage[]> {
   const { repository } = rounds;
+  const { base, baseToken, first, last } = chain;
   const { lanes = 1 } = repository.store;
   const found: Damage[] = [];
   const collect = (error: unknown): null => {
@@ -54,13 +56,13 @@ async function verifyChain(
   const at = manifest === null ? -1 : found.findIndex(({ object }) => object === objectName(manifest.metadata));
   if (at >= 0) unneeded.push(...found.splice(at, 1));
   for (let number = first, hash = ""; number <= last; number++) {
-    const round = await rounds.read(number).catch(collect);
+    const round = await rounds.read(positionIn(chain, number)).catch(collect);
     if (round !== null && hash !== "" && round.previous !== hash)
-      found.push(new Damage(roundName(number - 1), "foreign"));
+      found.push(new Damage(roundName(positionIn(chain, number - 1)), "foreign"));
     hash = round?.hash ?? "";
     if (round === null) continue;
     onProgress(round.body.length);
-    await inParallel(round.parts, lanes, (part) => check(repository.read(part, "", partName(number, part))));
+    await inParallel(round.parts, lanes, (part) => check(repository.read(part, "", partName(round, part))));
   }
   return found;
 }

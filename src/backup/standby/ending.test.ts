@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../core/base/random.ts";
 import type { Repository } from "../repository.ts";
+import { keyOfRound } from "../rounds/round.ts";
 import { RoundStore } from "../rounds/round-store.ts";
 import type { BackupStore } from "../store.ts";
 import { Ending } from "./ending.ts";
@@ -19,7 +20,8 @@ async function decisions(seed: number, proposals: readonly number[]): Promise<nu
   const ending = new Ending(new RoundStore({ store } as Repository), true);
   const decided: number[] = [];
   for (const [group, mayDie] of [[proposals, true] as const, [[1], false] as const]) {
-    for (const proposal of group) void ending.agree(proposal).then((round) => decided.push(round));
+    for (const proposal of group)
+      void ending.agree(keyOfRound({ generation: "", number: proposal })).then((key) => decided.push(Number(key)));
     while (waiting.length > 0) {
       const [next] = waiting.splice(random.below(waiting.length), 1);
       if (!mayDie || random.below(30) > 0) next();

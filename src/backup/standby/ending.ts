@@ -2,9 +2,20 @@ import { derivedUuid } from "../../admin/backup/manifest.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { Damage } from "../repository.ts";
 import { withReserve } from "../room.ts";
-import { END, END_MARK, type EndMark, type Round, seal } from "../rounds/round.ts";
+import {
+  END,
+  END_MARK,
+  type EndMark,
+  following,
+  keyOfRound,
+  type Position,
+  positionOf,
+  type Round,
+  seal,
+} from "../rounds/round.ts";
 import type { RoundStore } from "../rounds/round-store.ts";
-import { PlaceFull } from "../store.ts";
+import { Timeline } from "../rounds/timeline.ts";
+import { fits, PlaceFull } from "../store.ts";
 
 /** `isUnstored` is present if the place was too full for the mark, so that the backup has not ended. */
 export type Promotion = EndMark & { readonly isUnstored?: true };
@@ -21,26 +32,33 @@ export class Ending {
   }
 
   /** Like `end`, but does not fail in a full place. Nodes that choose the same moment there still get the same id. */
-  async endIfPossible(round: Round, last: number): Promise<Promotion> {
+  async endIfPossible(round: Round, next: Position): Promise<Promotion> {
     try {
-      return await withReserve(this.rounds.repository.store, () => this.end(round, last));
+      return await withReserve(this.rounds.repository.store, () => this.end(round, next));
     } catch (error) {
       if (!(error instanceof PlaceFull)) throw error;
-      return (await this.rounds.head(last)).mark ?? unstoredMarkOf(round, last + 1);
+      return (await Timeline.read(this.rounds.repository)).head.mark ?? unstoredMarkOf(round, next);
     }
   }
 
-  /** Proposes a moment, and returns the mark, which may be another node's. `last` is the newest round that is known. */
-  async end(round: Round, last: number): Promise<EndMark> {
+  /** Proposes a moment, and returns the mark, which may be another node's. `next` was the first free position. */
+  async end(round: Round, next: Position): Promise<EndMark> {
     const { rounds } = this;
-    if (await rounds.isConditional()) return this.append(markOf(round, last + 1), this.force);
+    const { store } = rounds.repository;
+    if (await rounds.isConditional()) {
+      const mark = await this.append(markOf(round, next), this.force);
+      // The copy counts even if the place loses the mark, or a handover before it.
+      await fits(store.putNew(END_MARK, seal({ ...mark, hash: undefined, body: undefined })));
+      return mark;
+    }
     // Here a slow upload can replace a mark among the rounds, and a slow mark the round that another node has chosen.
-    const next = await rounds.find(last + 1);
-    if (!this.force && !(next instanceof Damage) && next.kind === "round") throw aliveFailure();
-    const number = await this.agree(round.number);
-    const mark = markOf(number === round.number ? round : await rounds.read(number), Math.max(last, number) + 1);
-    await rounds.repository.store.put(END_MARK, seal(mark));
-    // `follow` looks for the next round each second, and earlier releases look nowhere else.
+    const [found] = await rounds.resolve(next);
+    if (!this.force && !(found instanceof Damage) && found.kind === "round") throw aliveFailure();
+    const agreed = await this.agree(keyOfRound(round));
+    const chosen = agreed === keyOfRound(round) ? round : await rounds.read(positionOf(agreed) as Position);
+    const mark = markOf(chosen, keyOfRound(next) > agreed ? next : following(chosen));
+    await store.put(END_MARK, seal(mark));
+    // `follow` looks for the next round each second.
     await this.append(mark, true);
     return mark;
   }
@@ -50,14 +68,15 @@ export class Ending {
    * round. If it sees no other, it declares that round sure, and if it then still sees no other, it has decided.
    * Whoever announces another round later finds that declaration, and takes it into the next ballot.
    */
-  async agree(proposal: number): Promise<number> {
+  async agree(proposal: string): Promise<string> {
     const { store } = this.rounds.repository;
     for (let ballot = 1, own = proposal; ; ballot++) {
-      const read = async (step: string): Promise<number[]> => {
-        const pattern = new RegExp(`^${END}/${ballot}-${step}-(\\d+)$`);
-        return [...(await store.list(END)).keys()].flatMap((name) => pattern.exec(name)?.[1] ?? []).map(Number);
+      const read = async (step: string): Promise<string[]> => {
+        const pattern = new RegExp(`^${END}/${ballot}-${step}-((\\w+-)?\\d+)$`);
+        // Format 1 has no leading zeros here.
+        return [...(await store.list(END)).keys()].flatMap((name) => pattern.exec(name)?.[1].padStart(10, "0") ?? []);
       };
-      const findRivals = async (step: string): Promise<number[]> => {
+      const findRivals = async (step: string): Promise<string[]> => {
         await store.put(`${END}/${ballot}-${step}-${own}`, new Uint8Array(0));
         return (await read("seen")).filter((round) => round !== own);
       };
@@ -65,30 +84,34 @@ export class Ending {
       if (rivals.length === 0) rivals = await findRivals("sure");
       if (rivals.length === 0) return own;
       // The earliest moment suits each node's --at.
-      own = (await read("sure")).at(0) ?? Math.min(own, ...rivals);
+      own = (await read("sure")).at(0) ?? [own, ...rivals].sort()[0];
     }
   }
 
   /** Stores a mark in the place of the next round. Returns the mark that has that place. */
   private async append(first: EndMark, skipsRounds: boolean): Promise<EndMark> {
-    for (let { number } = first; ; number++) {
-      await this.rounds.take(number, seal({ ...first, number }));
-      const found = await this.rounds.find(number);
-      if (found instanceof Damage) throw found;
-      if (found.kind === "end") return found;
-      if (!skipsRounds) throw aliveFailure();
+    for (let at: Position = first; ;) {
+      await this.rounds.close({ ...first, ...at });
+      const [found, resolved] = await this.rounds.resolve(at);
+      if (found instanceof Damage && (resolved === at || found.state !== "missing")) throw found;
+      if (found instanceof Damage) at = resolved;
+      else if (found.kind === "end") return found;
+      else if (skipsRounds) at = following(found);
+      else throw aliveFailure();
     }
   }
 }
 
 /** The cluster's id depends only on the moment, and differs from that of its restore. */
-function markOf({ number: round, clusterId, takenAt, restoredClusterId: id }: Round, number: number): EndMark {
-  const restoredClusterId = derivedUuid(`promoted ${id}`);
-  return { kind: "end", number, clusterId, takenAt, round, restoredClusterId, listsNodes: true };
+function markOf(round: Round, { generation, number }: Position): EndMark {
+  const { clusterId, takenAt } = round;
+  const moment = { takenAt, round: round.number, roundGeneration: round.generation };
+  const restoredClusterId = derivedUuid(`promoted ${round.restoredClusterId}`);
+  return { kind: "end", generation, number, clusterId, ...moment, restoredClusterId, listsNodes: true };
 }
 
-export function unstoredMarkOf(round: Round, number: number): Promotion {
-  return { ...markOf(round, number), isUnstored: true };
+export function unstoredMarkOf(round: Round, next: Position): Promotion {
+  return { ...markOf(round, next), isUnstored: true };
 }
 
 export function aliveFailure(): Failure {

@@ -1,6 +1,6 @@
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { Damage } from "../repository.ts";
-import { momentText, type Round, type Stored } from "../rounds/round.ts";
+import { following, keyOfRound, momentText, type Round, type Stored } from "../rounds/round.ts";
 import type { Head } from "../rounds/round-store.ts";
 import { Timeline } from "../rounds/timeline.ts";
 import type { Service } from "../service.ts";
@@ -52,7 +52,7 @@ export async function followBackup(
   /** The base whose moments cannot be reached until the next survey; 0 if there is none. */
   let brokenBase = 0;
   for (let surveyedMs = service.monotonicMs(); head.mark === null && !mustEnd();) {
-    const { number } = head;
+    const { number } = head.next;
     try {
       if (head.round === null)
         service.warn("round", head.damage?.message ?? "Waiting for the first round of `holdfast backup run`.");
@@ -66,9 +66,9 @@ export async function followBackup(
       if (!(error instanceof Failure) || error.exitCode === ExitCode.usage || error instanceof PlaceRefuses)
         throw error;
       if (!service.isStopping) service.warn("round", error instanceof Damage ? stuckText(standby, error) : error);
-      brokenBase = head.round?.number === standby.reached?.number ? 0 : (head.round?.chain.base ?? 0);
+      brokenBase = head.round?.hash === standby.reached?.hash ? 0 : (head.round?.chain.base ?? 0);
     }
-    if (head.number === number) await service.pause(POLL_MS);
+    if (head.next.number === number) await service.pause(POLL_MS);
   }
   await standby.save();
   return head.mark !== null ? "promoted" : service.isStopping ? "stopped" : "handed-over";
@@ -77,12 +77,12 @@ export async function followBackup(
 /** Advances to a round if that is right. Returns whether it has. */
 async function approach(standby: Standby, round: Stored<Round>, service: Service): Promise<boolean> {
   const { reached } = standby;
-  if (reached !== null && reached.number > round.number)
+  if (reached !== null && keyOfRound(reached) > keyOfRound(round))
     service.warn(
       "round",
       `The backup ends before this standby's moment ${momentText(reached.takenAt)}: it has lost rounds.`,
     );
-  if (reached !== null && reached.number >= round.number) return false;
+  if (reached !== null && keyOfRound(reached) >= keyOfRound(round)) return false;
   if (round.flaw !== null) {
     service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
     if (reached?.flaw === null && Math.abs(round.takenAt - reached.takenAt) < LINGER_MS) return false;
@@ -103,11 +103,11 @@ async function approach(standby: Standby, round: Stored<Round>, service: Service
 }
 
 async function nextHead({ rounds }: Site, head: Head): Promise<Head> {
-  const number = head.number + 1;
-  const found = await rounds.find(number);
+  const [found, position] = await rounds.resolve(head.next);
+  const next = following(position);
   if (found instanceof Damage)
-    return found.state === "missing" ? head : { ...head, number, damage: head.damage ?? found };
-  return found.kind === "end" ? { ...head, number, mark: found } : { number, round: found, mark: null, damage: null };
+    return found.state === "missing" ? { ...head, next: position } : { ...head, next, damage: head.damage ?? found };
+  return found.kind === "end" ? { ...head, next, mark: found } : { next, round: found, mark: null, damage: null };
 }
 
 function stuckText({ reached }: Standby, { message }: Damage): string {

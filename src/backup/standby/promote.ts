@@ -9,8 +9,8 @@ import { readMetaProperties } from "../../core/storage/directories/meta-properti
 import { Failure } from "../../runtime/failure.ts";
 import { Damage } from "../repository.ts";
 import { requireNoData } from "../restore.ts";
-import { type Choice, chosenRound, incompleteMoment, noMoment } from "../rounds/choice.ts";
-import { momentText, type Round, type Stored } from "../rounds/round.ts";
+import { type Choice, chosenRound, incompleteMoment } from "../rounds/choice.ts";
+import { keyOfRound, momentText, type Round, type Stored } from "../rounds/round.ts";
 import { Timeline } from "../rounds/timeline.ts";
 import type { Service } from "../service.ts";
 import { removeTree, withFile } from "../staging/disk-steps.ts";
@@ -65,9 +65,7 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     // A promotion that is refused leaves `follow` running.
     if (saved?.isFinished !== true) {
       const reached = saved?.reached ?? null;
-      const round = await (mark === null
-        ? chooseMoment(timeline, options, reached)
-        : rounds.readTakenAt(mark.round, mark.takenAt));
+      const round = await (mark === null ? chooseMoment(timeline, options, reached) : rounds.promoted(mark));
       review.judge((await foundationFor(site, reached, round)).image);
       await review.compareWith(promoted, options.force !== true);
       if (mark === null && options.force !== true) await requireSilence(timeline, service);
@@ -78,8 +76,9 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     if (state === null && saved !== null) throw new Failure("Another command has promoted this node in the meantime.");
     if (state === null) requireEmpty(site);
     if (state?.isFinished) {
-      const number = state.reached?.number ?? 0;
-      const own = mark?.round === number ? mark : unstoredMarkOf(await rounds.read(number), timeline.head.number + 1);
+      const reached = state.reached ?? { number: 0, generation: "" };
+      const own =
+        mark?.round === reached.number ? mark : unstoredMarkOf(await rounds.read(reached), timeline.head.next);
       await publish(disk, layout, state.logs, site.restrict);
       return own;
     }
@@ -136,13 +135,7 @@ async function chooseMoment(
   reached: Standby["reached"],
 ): Promise<Stored<Round>> {
   const round = await chosenRound(timeline, options);
-  if (round === null) throw noMoment(timeline, options);
-  if (
-    options.at === undefined &&
-    reached !== null &&
-    reached.number > round.number &&
-    reached.takenAt > round.takenAt
-  ) {
+  if (options.at === undefined && reached !== null && keyOfRound(reached) > keyOfRound(round)) {
     throw new Failure(
       `This standby is at ${momentText(reached.takenAt)}, but ${timeline.rounds.repository.store.location} lacks the rounds after ${momentText(round.takenAt)}.`,
       `Use a place that has them. --at ${momentText(round.takenAt)} discards the standby's later records, so copy its directories first.`,
@@ -167,7 +160,7 @@ async function requireSilence({ head, rounds }: Timeline, service: Service): Pro
     `Waiting ${Math.ceil(waitMs / 1000)} s to see whether the old cluster is still backed up. --force skips this.`,
   );
   for (const endMs = service.monotonicMs() + waitMs; service.monotonicMs() < endMs; await service.pause(POLL_MS)) {
-    const found = await rounds.find(head.number + 1);
+    const [found] = await rounds.resolve(head.next);
     if (found instanceof Damage) continue;
     if (found.kind === "round") throw aliveFailure();
     return;
@@ -196,6 +189,5 @@ async function endBackup(standby: Standby, first: Timeline, options: PromoteOpti
   // The mark is final, so it must name a moment that can be read.
   await standby.advance(round);
   const force = options.force === true;
-  const { number } = (force ? timeline : first).head;
-  return new Ending(rounds, force).endIfPossible(round, number);
+  return new Ending(rounds, force).endIfPossible(round, (force ? timeline : first).head.next);
 }

@@ -12,7 +12,7 @@ import { Damage } from "../repository.ts";
 import { standbyFileOf } from "../restore.ts";
 import { restoredRecords } from "../restored-records.ts";
 import { type Foundation, foundationOf, Moment } from "../rounds/moment.ts";
-import { type EndMark, type Round, type Stored, seal, unseal } from "../rounds/round.ts";
+import { type EndMark, positionIn, type Round, type Stored, seal, unseal } from "../rounds/round.ts";
 import type { RoundStore } from "../rounds/round-store.ts";
 import type { Restrict } from "../staging/disk-steps.ts";
 import type { LogState } from "../staging/staged-log.ts";
@@ -56,7 +56,7 @@ interface SavedState {
   readonly nodeId: number;
   readonly directories: readonly string[];
   /** The last round that all logs have reached, with its whole metadata; null before the first. */
-  readonly reached: Pick<Stored<Round>, "number" | "takenAt" | "flaw" | "hash" | "metadata"> | null;
+  readonly reached: Pick<Stored<Round>, "generation" | "number" | "takenAt" | "flaw" | "hash" | "metadata"> | null;
   /** Whether the files are those of a promoted node, and only have to be moved. */
   readonly isFinished: boolean;
   readonly logs: readonly LogState[];
@@ -78,7 +78,7 @@ export function savedStateOf({ ports: { disk }, layout, rounds: { repository } }
   const [was, is] = [describe(state.nodeId, state.directories), describe(layout.nodeId, directoriesOf(layout))];
   if (was !== is)
     throw new Failure(`This standby was ${was}, but is now ${is}.`, "Give it its old id and paths.", ExitCode.usage);
-  return state;
+  return { ...state, reached: state.reached && { ...state.reached, generation: state.reached.generation ?? "" } };
 }
 
 /** A restore that can be continued, to later moments and after a crash. The caller locks the directories. */
@@ -137,18 +137,18 @@ export class Standby {
     const moment = await Moment.of(rounds, this.known);
     moment.onProgress = onProgress;
     await this.node.advance(moment);
-    const { number, takenAt, flaw, hash } = round;
-    this.reached = { number, takenAt, flaw, hash, metadata: { ...metadata, base64: this.known.base64 } };
+    const { generation, number, takenAt, flaw, hash } = round;
+    this.reached = { generation, number, takenAt, flaw, hash, metadata: { ...metadata, base64: this.known.base64 } };
     this.isSaved = false;
     return moment;
   }
 
-  /** Returns whether the place may have lost rounds that this standby has applied, and used their numbers again. */
+  /** Returns whether this standby may have applied rounds that are not among a round's predecessors. */
   private async isForked(round: Stored<Round>): Promise<boolean> {
     const { reached } = this;
     if (reached === null || reached.hash === round.hash || reached.hash === round.previous) return false;
-    const next = await this.site.rounds.find(reached.number + 1);
-    return next instanceof Damage || next.kind === "end" || next.previous !== reached.hash;
+    const next = await this.site.rounds.find(positionIn(round.chain, reached.number + 1));
+    return next instanceof Damage || next.previous !== reached.hash;
   }
 
   async saveIfDue(): Promise<void> {
@@ -173,13 +173,13 @@ export class Standby {
 
   /** Turns the logs into a node of the cluster that an end mark names. */
   async promote(
-    { round, takenAt, restoredClusterId }: EndMark,
+    mark: EndMark,
     initialVoters: InitialVoters | null,
     users: readonly MetadataRecord[] = [],
   ): Promise<void> {
     const { rounds, layout, restrict } = this.site;
-    const promoted = await rounds.readTakenAt(round, takenAt);
-    const moment = await this.advance({ ...promoted, restoredClusterId });
+    const promoted = await rounds.promoted(mark);
+    const moment = await this.advance({ ...promoted, restoredClusterId: mark.restoredClusterId });
     const accepted = clusterOf(this.site, moment.image, initialVoters).acceptedLosses;
     const records = [...restoredRecords(moment.image), ...lastReportOf(promoted), ...users];
     await this.node.finish(moment, records, initialVoters, { accepted });

@@ -1,16 +1,16 @@
 import { reportBackup } from "../../admin/backup/backup-report.ts";
 import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.ts";
-import { DAMAGE_ADVICE, Damage } from "../../backup/repository.ts";
+import { DAMAGE_ADVICE, type Damage } from "../../backup/repository.ts";
 import { lossesIn } from "../../backup/rotation.ts";
 import { distinct, Presence, presentMoments } from "../../backup/rounds/presence.ts";
-import { chainName, momentText, type Span } from "../../backup/rounds/round.ts";
-import { Timeline, withSpan } from "../../backup/rounds/timeline.ts";
+import { momentText, type Span } from "../../backup/rounds/round.ts";
+import { withSpan } from "../../backup/rounds/timeline.ts";
 import { verifyTimeline } from "../../backup/rounds/verification.ts";
 import { formatBytes } from "../../console/units.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { counted, note, print, printJson, table } from "../output/output.ts";
 import { type CommonOptions, withAdmin } from "../with-admin.ts";
-import { type ReadOptions, repositoryOf, timelineOf, withChosen } from "./chosen.ts";
+import { type ReadOptions, timelineOf, withChosen } from "./chosen.ts";
 import { openStore } from "./open-store.ts";
 import { progress } from "./progress.ts";
 import { describe, incompleteText, promotedText, removalText, summaryOf, warnOfGaps } from "./report.ts";
@@ -66,7 +66,8 @@ export async function create(directory: string, options: CreateOptions): Promise
 }
 
 export async function list(directory: string, options: ReadOptions): Promise<void> {
-  const repository = await repositoryOf(directory);
+  const timeline = await timelineOf(directory);
+  const { repository } = timeline.rounds;
   const manifests: Manifest[] = [];
   const damaged: number[] = [];
   for (const id of await repository.ids()) {
@@ -77,14 +78,12 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
   const backups = manifests.map(summaryOf);
   const losses = lossesIn(manifests);
   const rows = backups.map(({ id, takenAt, topics, bytes }) => [id, momentText(takenAt), topics, formatBytes(bytes)]);
-  const timeline = await Timeline.read(repository);
   const { head, live } = timeline;
   const presence = new Presence(timeline.rounds);
   const { spans, missing: inMoments } = await presentMoments(timeline, presence);
   const inBackups = new Map<number, Damage[]>();
   for (const manifest of manifests) inBackups.set(manifest.id, await presence.missingInBackup(manifest));
-  const unusable = timeline.damaged.map((name) => new Damage(name, "damaged"));
-  const missing = distinct([...[...inBackups.values()].flat(), ...inMoments, ...unusable].concat(head.damage ?? []));
+  const missing = distinct([...[...inBackups.values()].flat(), ...inMoments].concat(head.damage ?? []));
   const missingFiles = missing.map(({ object }) => object);
   const moments = spans
     .reduce((joined: Span[], span) => withSpan(joined, span, head.round?.intervalMs ?? 0), [])
@@ -105,7 +104,6 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
   for (const { message } of missing) note(message);
   for (const [id, { length }] of inBackups) if (length > 0) note(`Backup ${id} lacks files, and cannot be restored.`);
   if (inMoments.length > 0) note("The moments that lack files are not listed. `holdfast backup verify` names all.");
-  noteRecovered(timeline);
   if (promoted !== null) note(promotedText(promoted));
   for (const { base, hold } of live)
     if (hold !== null) note(`The moments after backup ${base} are the last with ${hold.what}.`);
@@ -116,9 +114,11 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
 
 export async function verify(directory: string, options: ReadOptions): Promise<void> {
   const timeline = await timelineOf(directory);
-  const checksAll = options.id === undefined && options.at === undefined && timeline.head.number > 0;
+  const checksAll =
+    options.id === undefined &&
+    options.at === undefined &&
+    (timeline.chains.length > 0 || timeline.head.damage !== null);
   const damage = checksAll ? await verifyTimeline(timeline, progress("Checked")) : [];
-  noteRecovered(timeline);
   if (damage.length > 0) {
     if (options.json) printJson({ problems: damage });
     else print(damage.join("\n"));
@@ -138,11 +138,8 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
   warnOfGaps(manifest);
   if (problems.length > 0)
     throw new Failure(`Backup ${manifest.id} is damaged in ${counted(problems.length, "partition")}.`, DAMAGE_ADVICE);
+  if (timeline.catalogue.isLost)
+    throw new Failure("The catalogue is lost.", "Check with `holdfast backup list` that no backup is missing.");
   if (flawOf(manifest) !== null)
     throw new Failure(incompleteText(manifest, round), "Make a new one when that has changed.");
-}
-
-function noteRecovered({ recovered }: Timeline): void {
-  for (const { base } of recovered)
-    note(`${chainName(base)} is missing. The rounds have a copy, which \`holdfast backup run\` stores again.`);
 }

@@ -2,7 +2,6 @@ import type { Backup } from "../../backup/backup.ts";
 import { Damage, Repository } from "../../backup/repository.ts";
 import { type Choice, openChosen } from "../../backup/rounds/choice.ts";
 import { Timeline } from "../../backup/rounds/timeline.ts";
-import { STAMP } from "../../backup/store.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { note } from "../output/output.ts";
 import { openStore } from "./open-store.ts";
@@ -33,12 +32,8 @@ export async function withChosen<R>(
 }
 
 export async function timelineOf(directory: string): Promise<Timeline> {
-  return Timeline.read(await repositoryOf(directory));
-}
-
-export async function repositoryOf(directory: string): Promise<Repository> {
-  const repository = await Repository.open(await openStore(directory));
-  if (repository.lacksStamp)
-    note(`${STAMP} is missing. The next \`holdfast backup create\` or \`run\` stores it again.`);
-  return repository;
+  const timeline = await Timeline.read(await Repository.open(await openStore(directory)));
+  for (const fault of timeline.catalogue.faults)
+    note(`${fault} The next \`holdfast backup create\` or \`run\` stores it again.`);
+  return timeline;
 }

@@ -1,3 +1,4 @@
+import { nextIdIn } from "../../backup/catalogue/catalogue.ts";
 import { Repository } from "../../backup/repository.ts";
 import { removeBackup } from "../../backup/repository-writer.ts";
 import { unrecordedText } from "../../backup/room.ts";
@@ -17,7 +18,7 @@ export async function remove(directory: string, options: RemoveOptions): Promise
   const repository = await Repository.open(await openStore(directory));
   const ids = await repository.ids();
   // A rotation may have been faster than the user, but it leaves the files for a day.
-  const isGone = !ids.includes(id) && id > 0 && id < (ids.at(-1) ?? 0);
+  const isGone = !ids.includes(id) && id > 0 && id < nextIdIn(await repository.catalogue.read());
   if (isGone) note(`${repository.store.location} has no backup ${id} any more.`);
   const plan = isGone ? "This removes the files that removed backups have left." : await planOf(repository, id);
   if (!options.json) print(plan);

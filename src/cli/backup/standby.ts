@@ -80,7 +80,7 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
   const mark = await promoteStandby(site, new Service(THIS_PROCESS, note), { ...options, initialVoters, users }).catch(
     (error: unknown) => Promise.reject(asDiskFailure(error, directories[0])),
   );
-  const round = await site.rounds.read(mark.round);
+  const round = await site.rounds.promoted(mark);
   const { restoredClusterId, takenAt } = mark;
   const isPlanned = round.nextMs === null && mark.number === round.number + 1;
   const choice = mark.isUnstored ? ["--at", momentText(takenAt)] : [];

@@ -8,11 +8,12 @@ import {
   judgeChoice,
   judgeClusterIds,
   judgeErasure,
+  judgeGap,
   judgeMissingBrokers,
+  judgeNewest,
   judgeRefusal,
   judgeTime,
   neededBrokers,
-  rivalsWithoutTrueTimes,
   withoutUnseenLosses,
 } from "./claims.ts";
 
@@ -38,35 +39,38 @@ test("a time selects the last moment up to it, and a listed time its own moment"
   assert.match(judgeChoice(200, owed[2], owed) ?? "", /of round 4 instead of .* of round 2/);
 });
 
-test("with wrong times, the newest moment may be a base only if no owed round was sent after it", () => {
+test("the newest moment may be a base only if no owed round was sent after it, whatever their times are", () => {
   const moment = (round: number, takenAt: number, toMs: number) => ({ round, takenAt, window: { fromMs: 0, toMs } });
   const owed = [moment(1, 100, 100), moment(2, 9000, 200)];
-  const judge = (chosen: (typeof owed)[0], at?: number) =>
-    judgeChoice(at ?? Number.POSITIVE_INFINITY, chosen, rivalsWithoutTrueTimes(at, chosen, owed));
-  assert.equal(judge(moment(0, 250, 250)), null);
-  assert.match(judge(moment(0, 150, 150)) ?? "", /of round 0 instead of .* of round 2/);
-  assert.match(judge(moment(1, 100, 300)) ?? "", /of round 1 instead of .* of round 2/);
-  assert.match(judge(moment(0, 250, 250), 9000) ?? "", /of round 0 instead of .* of round 2/);
+  for (const chosen of [owed[1], moment(0, 250, 250)]) assert.equal(judgeNewest(chosen, owed), null);
+  for (const chosen of [moment(0, 150, 150), moment(0, 99_000, 150), moment(1, 100, 300)])
+    assert.match(judgeNewest(chosen, owed) ?? "", /instead of round 2/);
 });
 
-test("a lost moment is still owed if a later round has a higher number", () => {
-  const owed = (announced: number[], present: number[]) =>
-    withoutUnseenLosses(
-      announced.map((round, takenAt) => ({ round, takenAt })),
-      (round) => present.includes(round),
-    ).map(({ round }) => round);
-  assert.deepEqual(owed([9, 10, 11], [9, 11]), [9, 10, 11]);
-  assert.deepEqual(owed([9, 10, 11], [9]), [9]);
-  // Another writer has taken the number 10 again.
-  assert.deepEqual(owed([9, 11, 10], [9, 10]), [9, 10]);
-  assert.deepEqual(owed([9, 11, 10], [9, 10, 11]), [9, 11, 10]);
-  assert.deepEqual(owed([9, 11, 10, 12], [9, 10, 12]), [9, 11, 10, 12]);
+test("a lost moment is still owed if the place has a later one", () => {
+  const owed = (present: number[]) => withoutUnseenLosses([9, 10, 11], (round) => present.includes(round));
+  assert.deepEqual([owed([9, 11]), owed([9]), owed([])], [[9, 10, 11], [9], []]);
+});
+
+test("a time may be refused for a removed backup only between the owed moments, and with the right advice", () => {
+  const owed = [1, 3].map((base) => ({ base, round: base, takenAt: base * 1000 }));
+  const text = (id: number, ms: number): string =>
+    `one of backup ${id}, which is no longer there. The last good moment before it is ${new Date(ms).toISOString()}. `;
+  assert.equal(judgeGap(2000, text(2, 1000), owed), null);
+  for (const [at, refusal] of [
+    [2000, text(3, 1000)],
+    [2000, text(2, 500)],
+    [2000, text(2, 3000)],
+    [1000, text(2, 1000)],
+    [2000, "No."],
+  ] as const)
+    assert.match(judgeGap(at, refusal, owed) ?? "", /refuses without a gap/);
 });
 
 test("a command may fail only with the name of an object that is really lost", () => {
-  const lost = new Set(["chains/000002"]);
-  assert.equal(judgeRefusal("chains/000002 is missing.", lost), null);
-  for (const message of ["chains/000001 is missing.", "There is no complete moment."])
+  const lost = new Set(["backups/000002.json"]);
+  assert.equal(judgeRefusal("backups/000002.json is missing.", lost), null);
+  for (const message of ["backups/000001.json is missing.", "There is no complete moment."])
     assert.match(judgeRefusal(message, lost) ?? "", /without naming a lost object/);
 });
 

@@ -11,6 +11,8 @@ export interface Named {
   readonly takenAt: number;
 }
 
+type Timed = Named & { readonly window: Window };
+
 /** Judges the time that a moment is listed with. */
 export function judgeTime(takenAt: number, { fromMs, toMs }: Window): string | null {
   if (takenAt >= fromMs - SLACK_MS && takenAt <= toMs + SLACK_MS) return null;
@@ -18,26 +20,31 @@ export function judgeTime(takenAt: number, { fromMs, toMs }: Window): string | n
 }
 
 /**
- * Returns the announced moments that a place has, or whose loss it can notice. Only a later round with a higher number
- * shows a loss: a writer that finds the newest rounds gone takes their numbers again.
+ * Returns the announced moments that a place has, or whose loss it must notice, because it has a later one. They are
+ * in the order of one history.
  */
-export function withoutUnseenLosses<T extends Named>(announced: readonly T[], has: (round: number) => boolean): T[] {
-  return announced.filter(({ round }, at) =>
-    announced.some((other, otherAt) => otherAt >= at && other.round >= round && has(other.round)),
-  );
+export function withoutUnseenLosses<T>(announced: readonly T[], has: (moment: T) => boolean): T[] {
+  return announced.slice(0, announced.findLastIndex(has) + 1);
 }
 
-/**
- * Returns the owed moments that a choice is compared with if their times may be wrong. Such times have no order, so each
- * can only select its own moment, and a base stands for the rounds that were sent before its manifest.
- */
-export function rivalsWithoutTrueTimes<T extends Named & { readonly window: Window }>(
-  at: number | undefined,
-  chosen: Pick<T, "round" | "window">,
-  owed: readonly T[],
-): T[] {
-  if (at !== undefined) return owed.filter(({ takenAt }) => takenAt === at);
-  return owed.filter(({ window }) => chosen.round > 0 || window.toMs > chosen.window.toMs);
+/** Judges the newest moment, whatever the clocks said. `owed` are as in `judgeChoice`. */
+export function judgeNewest(chosen: Timed, owed: readonly Timed[]): string | null {
+  const best = owed.at(-1);
+  if (best === undefined || (chosen.round > 0 ? chosen.round >= best.round : chosen.window.toMs >= best.window.toMs))
+    return null;
+  return `it selects the moment ${momentText(chosen.takenAt)} of round ${chosen.round} instead of round ${best.round}`;
+}
+
+/** Judges a refusal because of a removed backup. No owed moment may need that backup, and the advice must be right. */
+export function judgeGap(
+  at: number,
+  text: string,
+  owed: readonly (Named & { readonly base: number })[],
+): string | null {
+  const [, id, time] = /one of backup (\d+), which is no longer there.* before it is (\S+)\. /.exec(text) ?? [];
+  const best = owed.findLast(({ takenAt }) => takenAt <= at)?.takenAt ?? 0;
+  const isRight = best < at && best <= Date.parse(time) && Date.parse(time) < at;
+  return isRight && owed.every(({ base }) => base !== Number(id)) ? null : `it refuses without a gap: ${text}`;
 }
 
 /** Judges what a time has selected. `owed` are the complete moments that the place must still have, oldest first. */

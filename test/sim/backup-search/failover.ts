@@ -1,6 +1,6 @@
 import { brokerIdsOf } from "../../../src/backup/restored-records.ts";
 import { foundationOf } from "../../../src/backup/rounds/moment.ts";
-import { momentText } from "../../../src/backup/rounds/round.ts";
+import { momentText, roundName } from "../../../src/backup/rounds/round.ts";
 import type { Promotion } from "../../../src/backup/standby/ending.ts";
 import { Failure } from "../../../src/runtime/failure.ts";
 import { judgeClusterIds, judgeMissingBrokers, neededBrokers } from "./claims.ts";
@@ -44,7 +44,7 @@ export class Failover {
     if (promoted.size === 0 || promoted.size < followers.length) return null;
     const [mark] = promoted.values();
     const { rounds } = await inspector.timeline();
-    const moment = await orFailure(rounds.read(mark.round).then((round) => foundationOf(rounds, round)));
+    const moment = await orFailure(rounds.promoted(mark).then((round) => foundationOf(rounds, round)));
     if (moment instanceof Failure) return null;
     const { cluster, topics } = moment.image;
     const replicas = [...topics.byId.values()].flatMap(({ partitions }) => partitions.flatMap((each) => each.replicas));
@@ -62,7 +62,15 @@ export class Failover {
     return {
       clusterId: mark.restoredClusterId,
       machines: [...promoted.keys()].sort((a, b) => a.id - b.id).map(({ files }) => files),
-      judge: (contents) => inspector.judge("The promoted cluster", options, mark, contents, moment.round.flaw, owed),
+      judge: (contents) =>
+        inspector.judge(
+          "The promoted cluster",
+          options,
+          { ...mark, name: roundName(moment.round) },
+          contents,
+          moment.round.flaw,
+          owed,
+        ),
     };
   }
 

@@ -1,16 +1,20 @@
 import { flawOf } from "../../../src/admin/backup/manifest.ts";
-import { manifestName, Repository } from "../../../src/backup/repository.ts";
+import type { Backup } from "../../../src/backup/backup.ts";
+import { Repository } from "../../../src/backup/repository.ts";
 import { type Choice, openChosen } from "../../../src/backup/rounds/choice.ts";
-import { momentText, type Round, roundName } from "../../../src/backup/rounds/round.ts";
+import { Moment } from "../../../src/backup/rounds/moment.ts";
+import { momentText, positionIn, type Round, roundName } from "../../../src/backup/rounds/round.ts";
 import { Timeline } from "../../../src/backup/rounds/timeline.ts";
 import { verifyTimeline } from "../../../src/backup/rounds/verification.ts";
+import { manifestName } from "../../../src/backup/store.ts";
 import { Failure } from "../../../src/runtime/failure.ts";
 import {
   judgeChoice,
+  judgeGap,
+  judgeNewest,
   judgeRefusal,
   judgeTime,
   type Named,
-  rivalsWithoutTrueTimes,
   SLACK_MS,
   withoutUnseenLosses,
 } from "./claims.ts";
@@ -20,8 +24,19 @@ import type { Origin, Place } from "./place.ts";
 import type { Told } from "./told.ts";
 import { enforce, orFailure, type World } from "./world.ts";
 
+/** A moment, and the name of its round or manifest. */
+export interface Located extends Named {
+  readonly name: string;
+}
+
+export function locate(backup: Backup): Located {
+  const { round, manifest } = backup;
+  const name = backup instanceof Moment ? roundName(backup.foundation.round) : manifestName(manifest.id);
+  return { round, takenAt: manifest.takenAt, name };
+}
+
 /** A complete moment that a writer has announced. */
-interface Announced extends Named {
+interface Announced extends Located {
   readonly base: number;
   readonly window: Window;
   readonly origin: Origin | undefined;
@@ -47,8 +62,8 @@ export class Inspector {
   restores = 0;
   private readonly world: World;
   private readonly told: Told;
-  private readonly announced: Announced[] = [];
-  /** The windows of all announced rounds, by number and time. A standby may keep one that a late write has replaced. */
+  private announced: Announced[] = [];
+  /** The windows of all announced rounds, by name. */
   private readonly windows = new Map<string, Window>();
 
   constructor(world: World, told: Told, place: Place, keepMs: number) {
@@ -65,18 +80,26 @@ export class Inspector {
   /** Returns the complete moments that no rotation may have removed yet. */
   owed(): Announced[] {
     const { contents, origins } = this.place;
-    const own = this.announced.filter(({ round, origin }) => origins.get(roundName(round)) === origin);
-    return withoutUnseenLosses(own, (round) => contents.objects.has(roundName(round))).filter(
+    // A handover may have the name of a lost round.
+    const has = ({ name, origin }: Announced): boolean => contents.objects.has(name) && origins.get(name) === origin;
+    return withoutUnseenLosses(this.announced, has).filter(
       ({ base, window }) => !this.removed.has(base) && window.fromMs >= this.world.trueMs - this.keepMs,
     );
   }
 
-  async onAnnounced({ number: round, takenAt, flaw, chain: { base } }: Round): Promise<void> {
-    const window = this.windowOf({ round, takenAt });
-    this.windows.set(`${round} ${takenAt}`, window);
+  async onAnnounced(announced: Round): Promise<void> {
+    const { number: round, takenAt, flaw, chain } = announced;
+    const [{ base }, name] = [chain, roundName(announced)];
+    const window = this.windowOf({ round, takenAt, name });
+    this.windows.set(name, window);
     this.bases.add(base);
+    const isLeftOut = (each: Announced): boolean =>
+      each.round >= chain.first && each.name !== roundName(positionIn(chain, each.round));
+    for (const each of this.announced.filter(isLeftOut))
+      enforce(name, this.place.lost.has(each.name) ? null : `it does not follow ${each.name}, which was announced`);
+    this.announced = this.announced.filter((each) => !isLeftOut(each));
     if (flaw === null)
-      this.announced.push({ round, takenAt, base, window, origin: this.place.origins.get(roundName(round)) });
+      this.announced.push({ round, takenAt, name, base, window, origin: this.place.origins.get(name) });
     const restored = await this.restore({ at: takenAt, allowIncomplete: flaw !== null }, true);
     if (flaw !== null) return;
     if (restored !== null) this.goodMs = Math.max(this.goodMs, window.toMs);
@@ -110,30 +133,33 @@ export class Inspector {
     const read = async (): Promise<Contents> => {
       const backup = await openChosen(known ?? (await this.timeline()), choice);
       const contents = await contentsOfBackup(backup);
-      const { round, manifest } = backup;
-      this.judge(subject, choice, { round, takenAt: manifest.takenAt, id: manifest.id }, contents, flawOf(manifest));
+      this.judge(subject, choice, locate(backup), contents, flawOf(backup.manifest));
       return contents;
     };
     this.restores++;
     const result = await orFailure(read());
     if (!(result instanceof Failure)) return result;
     this.lastRefusal = result.message;
-    if (mustExist) this.requireName(subject, result);
+    if (choice.at !== undefined && result.message.includes("no longer there"))
+      enforce(subject, judgeGap(choice.at, `${result.message} ${result.advice}`, this.owed()));
+    else if (mustExist) this.requireName(subject, result);
     return null;
   }
 
   judge(
     subject: string,
     { at }: Choice,
-    moment: Named & { id?: number },
+    moment: Located,
     contents: Contents,
     flaw: string | null,
     owed = this.owed(),
   ): void {
     const window = this.windowOf(moment);
-    const known = this.hasTrueTimes ? owed : rivalsWithoutTrueTimes(at, { round: moment.round, window }, owed);
+    if (at === undefined) enforce(subject, judgeNewest({ ...moment, window }, owed));
+    // Wrong times have no order, so each can only select its own moment.
+    const known = this.hasTrueTimes ? owed : owed.filter(({ takenAt }) => takenAt === at);
     enforce(subject, judgeChoice(at ?? Number.POSITIVE_INFINITY, moment, known));
-    const what = `${subject} (${moment.round > 0 ? `round ${moment.round}` : `backup ${moment.id}`})`;
+    const what = `${subject} (${moment.name})`;
     enforce(what, judgeContents(this.told.facts, contents, window, flaw === null));
   }
 
@@ -141,10 +167,9 @@ export class Inspector {
     enforce(subject, judgeRefusal(message, this.place.lost));
   }
 
-  private windowOf({ round, takenAt, id = 0 }: Named & { id?: number }): Window {
-    const announced = this.windows.get(`${round} ${takenAt}`);
+  private windowOf({ round, takenAt, name }: Located): Window {
+    const announced = this.windows.get(name);
     if (announced !== undefined) return announced;
-    const name = round > 0 ? roundName(round) : manifestName(id);
     const { startedMs, announcedMs, sentMs: toMs } = this.place.origins.get(name) as Origin;
     const window = { fromMs: round > 0 ? announcedMs : startedMs, toMs };
     if (!this.hasTrueTimes) return window;

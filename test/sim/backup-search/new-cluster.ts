@@ -7,6 +7,7 @@ import { Failure } from "../../../src/runtime/failure.ts";
 import { StandbyMachine } from "../standby-machine.ts";
 import { Client } from "./clients.ts";
 import { contentsOfCluster } from "./contents.ts";
+import { locate } from "./inspector.ts";
 import type { Contents } from "./judge.ts";
 import { BROKER_PROPERTIES, type Sites } from "./sites.ts";
 import { orFailure, Violation, World } from "./world.ts";
@@ -26,7 +27,7 @@ export async function restoreNodes({ world, destinations }: Sites): Promise<NewC
   if ((await inspector.restore({}, false)) === null) return null;
   const timeline = await inspector.timeline();
   const backup = await openChosen(timeline, {});
-  const { round, manifest, image } = backup;
+  const { manifest, image } = backup;
   world.tell(`The operator restores all nodes from ${place.name}.`);
   const machines: StandbyMachine[] = [];
   for (const id of brokerIdsOf(image)) {
@@ -37,9 +38,8 @@ export async function restoreNodes({ world, destinations }: Sites): Promise<NewC
     await node.finish(backup, [...restoredRecords(image)], null);
     await publish(ports.disk, layout, await node.sync(), restrict);
   }
-  const moment = { round, takenAt: manifest.takenAt, id: manifest.id };
   const judge = (contents: Contents): void =>
-    inspector.judge("The restored cluster", {}, moment, contents, flawOf(manifest));
+    inspector.judge("The restored cluster", {}, locate(backup), contents, flawOf(manifest));
   return { clusterId: manifest.restoredClusterId, machines, judge };
 }
 

@@ -153,9 +153,19 @@ export class Steps {
   loseObjects(): void {
     const { random } = this.sites.world;
     const { place } = this.anyDestination();
-    const prefix = random.pick(["objects/", "objects/", "backups/", "rounds/", "rounds/", "chains/", STAMP, ""]);
+    const prefix = random.pick([
+      "objects/",
+      "objects/",
+      "backups/",
+      "rounds/",
+      "rounds/",
+      "catalogue/",
+      "writers/",
+      STAMP,
+      "",
+    ]);
     const names = [...place.contents.objects.keys()].filter((name) => name.startsWith(prefix));
-    const isWholeFolder = /objects|backups/.test(prefix) && random.chance(0.3);
+    const isWholeFolder = /objects|backups|catalogue/.test(prefix) && random.chance(0.3);
     const lost = isWholeFolder ? names : random.shuffle(names.slice(-random.pick([1, 4, 100]))).slice(0, 1);
     for (const name of lost) place.lose(name);
     this.sites.world.tell(`${place.name} loses ${isWholeFolder ? `all in ${prefix}` : (lost[0] ?? "nothing")}.`);
@@ -166,8 +176,7 @@ export class Steps {
     const { world, plan } = this.sites;
     const { random } = world;
     const { place } = this.anyDestination();
-    // The stamp has no checksum.
-    const objects = [...place.contents.objects].filter(([name, { length }]) => length > 0 && name !== STAMP);
+    const objects = [...place.contents.objects].filter(([, { length }]) => length > 0);
     const kinds = Map.groupBy(objects, ([name]) => name.split("/")[0]);
     if (kinds.size === 0) return;
     const folder = plan.flippedFolder ?? (random.chance(0.2) ? OBJECTS : null);
