@@ -45,8 +45,8 @@ export interface BrokerResponse<R> {
  */
 export class Admin {
   /**
-   * Whether several callers use this client at once. Requests for the controller then get their own
-   * connections, because a broker holds them while there is no controller, and responds in order.
+   * Whether several callers use this client at once. Requests for the controller and for coordinators then get their
+   * own connections, because a broker holds them during an outage, and responds in order.
    */
   isShared = false;
   private readonly bootstrap: readonly Address[];
@@ -288,8 +288,8 @@ export class Admin {
     if (this.isClosed) throw new Failure("This cluster client is closed.");
     const key = `${keyOf(address)}${isForwarded ? " forwarded" : ""}`;
     const known = this.links.get(key);
-    if (known?.isOpen) return known;
-    const link = new BrokerLink(address, this.connectTimeoutMs, this.clientId, this.runtime);
+    const link = known?.isOpen ? known : new BrokerLink(address, this.connectTimeoutMs, this.clientId, this.runtime);
+    link.isShared = this.isShared;
     this.links.set(key, link);
     return link;
   }

@@ -3,6 +3,23 @@
 import type { OffsetRange } from "../core/base/offset-ranges.ts";
 import type { CopyKind } from "../core/storage/retained/retained-copy.ts";
 
+/** Numbers of partitions, by whether clients can use them. */
+export interface PartitionCounts {
+  readonly working: number;
+  readonly failing: number;
+  /** Partitions that depend on a silent broker, which the controller may yet replace. */
+  readonly unknown: number;
+}
+
+export interface Availability {
+  /** Non-internal partitions, for a consumer without a group. */
+  readonly read: PartitionCounts;
+  /** Non-internal partitions, for a producer with acks=all. */
+  readonly write: PartitionCounts;
+  /** Partitions of `__consumer_offsets`, for the groups that they store. */
+  readonly commit: PartitionCounts;
+}
+
 export interface ClusterStatus {
   readonly clusterId: string;
   /** Id of the active controller; null if there is none or this user may not describe the quorum. */
@@ -32,6 +49,7 @@ export interface ClusterStatus {
   readonly offline: readonly string[];
   /** Numbers of partitions whose leader responds, and of the others that have a replica on a responding broker. */
   readonly readable: { readonly fromLeader: number; readonly fromReplica: number };
+  readonly availability: Availability;
   /**
    * Registered brokers that are fenced or not running. `end` is the reason why the broker's process
    * exited; "" if unknown.

@@ -1,17 +1,20 @@
 import { nameOf } from "../core/base/topic-partition.ts";
 import { Apis } from "../core/protocol/apis.ts";
+import type { MetadataResponse } from "../core/protocol/messages/03-metadata.ts";
 import { assessCluster, laggingVoters, type PartitionFacts } from "../core/server/health/cluster-findings.ts";
 import { abbreviate, type Finding, finding, unstartableNodes } from "../core/server/health/findings.ts";
 import { controllerWait } from "../core/server/health/waits.ts";
+import { NoResponseFailure } from "../runtime/failure.ts";
 import { onCluster, rightText } from "./access/rights.ts";
 import { type Admin, type ControllerView, findController, type QuorumView } from "./admin.ts";
 import { hidesTopics, mixedDurabilityFindings, summarizeDamage, summarizeDisks } from "./broker-health.ts";
 import type { BrokerLink } from "./client/broker-link.ts";
 import { unfencedBrokers } from "./client/metadata-views.ts";
+import { fetchAvailability } from "./health/availability.ts";
 import { type BrokerAddress, fetchReports } from "./health/broker-reports.ts";
 import { surveyPartitions } from "./health/partition-facts.ts";
 import { partitionMove, progressOf } from "./health/planned-work.ts";
-import { ordered, summarize } from "./health/summary.ts";
+import { ordered, SUSPICIONS, summarize } from "./health/summary.ts";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.ts";
 
 /** First version of DescribeCluster that includes fenced brokers. */
@@ -30,6 +33,21 @@ export async function clusterStatus(
   losses: readonly Loss[] = [],
 ): Promise<ClusterStatus> {
   const metadata = await admin.metadata([]);
+  try {
+    return await describeCluster(admin, metadata, down, losses);
+  } catch (error) {
+    // One broker may have failed in the meantime, while the others still respond.
+    if (!(error instanceof NoResponseFailure)) throw error;
+    return describeCluster(admin, await admin.metadata([]), down, losses);
+  }
+}
+
+async function describeCluster(
+  admin: Admin,
+  metadata: MetadataResponse,
+  down: ReadonlyMap<number, string>,
+  losses: readonly Loss[],
+): Promise<ClusterStatus> {
   // Without a controller, the metadata still contains brokers that are down.
   const present = unfencedBrokers(metadata)
     .map(({ nodeId: id, host, port }) => ({ id, host, port }))
@@ -38,7 +56,10 @@ export async function clusterStatus(
   const known = new Set(present.map(({ id }) => id));
   const fenced = (await fencedBrokers(admin)).filter(({ id }) => !down.has(id) && !known.has(id));
   const absent = new Map([...down, ...fenced.filter(({ isCertain }) => isCertain).map(({ id }) => [id, ""] as const)]);
-  const [controller, reports] = await Promise.all([findController(admin), fetchReports(admin, present, fenced)]);
+  const [claimed, reports] = await Promise.all([findController(admin), fetchReports(admin, present, fenced)]);
+  const responding = new Set(reports.health.keys());
+  const silent = [...present, ...fenced].map(({ id }) => id).filter((id) => !responding.has(id));
+  const controller = await confirmMajority(admin, claimed, down, silent);
   const survey = await surveyPartitions(admin, controller.exists && !controller.isDenied);
   const { topics, partitions } = survey;
   const lagging = await confirmLaggingVoters(admin, controller, absent);
@@ -59,7 +80,10 @@ export async function clusterStatus(
     ...assessed.findings,
     ...mixedDurabilityFindings(reports.health),
     // Without a controller, every node is cut off from it, and none of them is at fault.
-    ...reports.findings.filter(({ cause }) => controller.exists || cause !== "cut-off"),
+    ...reports.findings
+      .filter(({ cause }) => controller.exists || cause !== "cut-off")
+      // The other brokers suspect the disk or the network of a broker whose process is known to have stopped.
+      .filter(({ cause, node }) => !SUSPICIONS.includes(cause) || !down.has(node ?? -1)),
   ]);
   const moves = survey.moves.map(partitionMove);
   return {
@@ -74,7 +98,13 @@ export async function clusterStatus(
     underReplicated: assessed.underReplicated,
     underMinIsr: assessed.underMinIsr,
     offline: assessed.offline,
-    readable: countReadable(partitions, new Set(reports.health.keys())),
+    readable: countReadable(partitions, responding),
+    availability: await fetchAvailability(admin, {
+      partitions,
+      underMinIsr: assessed.underMinIsr,
+      hasController: controller.exists,
+      responding,
+    }),
     missingBrokers: assessed.missing.map((id) => ({
       id,
       end: down.get(id) ?? "",
@@ -107,6 +137,32 @@ function noControllerFinding({ hasQuorum }: ControllerView, unstartable: readonl
   const what = hasQuorum ? "a majority of the voters" : "ZooKeeper";
   const message = `No controller: ${what} is not reachable.`;
   return finding("no-controller", null, hasQuorum ? `${message} ${controllerWait(unstartable)}` : message);
+}
+
+/**
+ * Returns a view without a controller if most voters are gone. The last leader keeps its title for several seconds
+ * then, but can commit nothing. A `silent` broker counts as gone only if it has stopped fetching from the leader too.
+ */
+async function confirmMajority(
+  admin: Admin,
+  controller: ControllerView,
+  down: ReadonlyMap<number, string>,
+  silent: readonly number[],
+): Promise<ControllerView> {
+  const none = { ...controller, exists: false, id: null, quorum: null, link: null };
+  const lacksMajority = ({ quorum }: ControllerView, gone: readonly number[]): boolean => {
+    const voters = quorum?.currentVoters.map(({ replicaId }) => replicaId) ?? [];
+    return voters.length > 0 && voters.filter((id) => down.has(id) || gone.includes(id)).length * 2 >= voters.length;
+  };
+  if (lacksMajority(controller, [])) return none;
+  if (!lacksMajority(controller, silent)) return controller;
+  await admin.runtime.pause(VOTER_FETCH_MS);
+  const later = await findController(admin);
+  const voters = later.quorum?.currentVoters ?? [];
+  const nowMs = voters.find(({ replicaId }) => replicaId === later.id)?.lastFetchTimestamp ?? -1;
+  const idle = voters.filter((each) => nowMs - each.lastFetchTimestamp >= VOTER_FETCH_MS).map((each) => each.replicaId);
+  const gone = silent.filter((id) => idle.includes(id));
+  return lacksMajority(later, gone) ? none : later;
 }
 
 /** Looks twice, because every voter seems to lag right after an election or a jump of the leader's clock. */

@@ -93,7 +93,7 @@ test("with two silent brokers, the third serves its committed records, with the 
   assert.deepEqual([slice.records.length, slice.incomplete], [1, [2]]);
   const status = await simulated.admin(clusterStatus);
   assert.deepEqual(status.readable, { fromLeader: 0, fromReplica: status.partitions });
-  assert.equal(clientAbilities(status)[0].text, "Consumers cannot read.");
+  assert.equal(clientAbilities(status)[0].text, "Consumers cannot read any partition.");
   assert.doesNotMatch(JSON.stringify(status), /--without/);
 });
 

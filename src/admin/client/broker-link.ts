@@ -37,6 +37,8 @@ const QUEUE_STEP_MS = 1_000;
 /** Longest time that a request waits because requests of another API exceed a quota, in ms. */
 const MAX_SHARED_THROTTLE_MS = 1_000;
 const SECOND_CONNECTION_TIMEOUT_MS = 5_000;
+/** Names of the APIs to which a coordinator responds only after its earlier writes have been committed. */
+const COORDINATOR_APIS = /Group|^Offset(Fetch|Commit|Delete)$|Transactions$/;
 
 /**
  * A connection to one broker. Requests return promises. API versions are negotiated once. The link
@@ -54,6 +56,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   readonly opened: Promise<BrokerLink>;
   /** Error code with which the connection ended, or "closed" if the broker ended it; null otherwise. */
   endCode: string | null = null;
+  /** Whether several callers use this link. Requests for coordinators then use the second connection. */
+  isShared = false;
   private readonly runtime: ClientRuntime;
   private readonly session: Session<PendingRequest>;
   private readonly clientId: string;
@@ -132,7 +136,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     maxVersion = 99,
   ): Promise<ResponseOf<A>> {
     const version = Math.min(this.requireVersion(api), maxVersion);
-    if (this.isOpen && this.throttle.api !== api && this.throttle.remainingMs() > MAX_SHARED_THROTTLE_MS)
+    const wouldWait = this.throttle.api !== api && this.throttle.remainingMs() > MAX_SHARED_THROTTLE_MS;
+    if (this.isOpen && (wouldWait || (this.isShared && COORDINATOR_APIS.test(api.name))))
       return this.secondLink().then((link) => link.call(api, request, timeoutMs, maxVersion));
     const { denials } = this.runtime;
     if (denials === undefined) return this.send(api, version, request, timeoutMs);

@@ -23,6 +23,13 @@ test("effects are grouped under the fault that explains them, and other faults s
   assert.deepEqual(told(["no-controller"], ["broker-behind", 2]), ["There is no controller", "Broker 2 is behind"]);
 });
 
+test("a broker that is down explains why writes wait for it, so its disk is not blamed", () => {
+  assert.deepEqual(told(["partitions-stalled", 2], ["leader-unreachable", 2], ["broker-unreachable", 2]), [
+    "Broker 2 does not respond > leader-unreachable > partitions-stalled",
+  ]);
+  assert.deepEqual(told(["partitions-stalled", 1], ["broker-missing", 2]), ["Broker 2 is down", "Writes are stalled"]);
+});
+
 test("of any two problems, each is told exactly once, and every incident has a cause", () => {
   const problems = CAUSE_NAMES.map((cause) => finding(cause, 1, cause)).filter(({ level }) => level === "problem");
   for (const pair of problems.flatMap((a) => problems.map((b) => ordered([a, b])))) {
@@ -33,13 +40,12 @@ test("of any two problems, each is told exactly once, and every incident has a c
 });
 
 test("clients are not promised anything if a problem's effects are unknown", () => {
+  const all = { working: 4, failing: 0, unknown: 0 };
   const facts = {
     hasController: true,
-    partitions: 4,
-    offline: [],
-    underMinIsr: [],
     brokers: [],
     readable: { fromLeader: 4, fromReplica: 0 },
+    availability: { read: all, write: all, commit: all },
   };
   const works = (cause: Cause): string =>
     clientAbilities({ ...facts, findings: [finding(cause, 1, "")] })
@@ -47,6 +53,6 @@ test("clients are not promised anything if a problem's effects are unknown", () 
       .join();
   assert.deepEqual(
     [works("broker-missing"), works("heap-full"), works("certificate-expired")],
-    ["yes,yes", "yes,partly", "partly,partly"],
+    ["yes,yes,yes", "yes,partly,unknown", "partly,partly,unknown"],
   );
 });

@@ -1,7 +1,7 @@
 // Sorts a cluster's problems into causes and their effects, for `status` and the console.
 
 import { type Cause, type Finding, ruleOf } from "../../core/server/health/findings.ts";
-import { ABSENCES, OUTAGES } from "./summary.ts";
+import { ABSENCES, OUTAGES, SUSPICIONS } from "./summary.ts";
 
 export interface Incident {
   /** Findings of one kind, such as one for each broker that is down. */
@@ -34,14 +34,17 @@ export function findIncidents(findings: readonly Finding[]): Incident[] {
   // A broker that is merely behind explains neither a missing controller nor a missing leader.
   const isExplained = symptom !== undefined && (ABSENCES.includes(symptom.cause) || !worst?.cause.startsWith("no-"));
   const main = isExplained ? faultBehind(symptom) : worst;
+  const rootOf = (each: Finding): Finding => {
+    if (OUTAGES.includes(each.cause)) return main ?? each;
+    if (SYMPTOMS.includes(each.cause)) return faultBehind(each);
+    if (!SUSPICIONS.includes(each.cause) || DISABLING.includes(each.cause)) return each;
+    const absence = problems.find(({ cause, node }) => node === each.node && ABSENCES.includes(cause));
+    return absence === undefined ? each : faultBehind(absence);
+  };
   const incidents = new Map<string, { causes: Finding[]; effects: Finding[] }>();
   if (main !== undefined) incidents.set(kindOf(main), { causes: [], effects: [] });
   for (const each of problems) {
-    const root = OUTAGES.includes(each.cause)
-      ? (main ?? each)
-      : SYMPTOMS.includes(each.cause)
-        ? faultBehind(each)
-        : each;
+    const root = rootOf(each);
     const incident = incidents.get(kindOf(root)) ?? { causes: [], effects: [] };
     incidents.set(kindOf(root), incident);
     (root === each ? incident.causes : incident.effects).push(each);

@@ -4,7 +4,7 @@ import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
 import { NoResponseFailure } from "../../runtime/failure.ts";
 import type { Dated } from "../shapes.ts";
 import { dropOldest } from "./feed/committed-changes.ts";
-import type { Target } from "./target.ts";
+import type { Channel, Target } from "./target.ts";
 
 /** Maximum number of single topics and groups whose state is kept. */
 const MAX_DETAILS = 20;
@@ -28,6 +28,7 @@ export class LastKnown {
   private readonly target: Target;
   private readonly followed = new Map<Question<unknown>, Dated<unknown> | undefined>();
   private readonly details = new Map<string, Dated<unknown> | undefined>();
+  private readonly channels = new Map<Question<unknown>, Channel | undefined>();
   private erasures = 0;
 
   constructor(target: Target) {
@@ -43,7 +44,8 @@ export class LastKnown {
   }
 
   /** Returns a function that asks `question`. `refresh` asks it too. */
-  follow<T>(question: Question<T>): () => Promise<T> {
+  follow<T>(question: Question<T>, channel?: Channel): () => Promise<T> {
+    this.channels.set(question, channel);
     this.followed.set(question, undefined);
     return () => this.askAndKeep(this.followed, question, question);
   }
@@ -77,7 +79,7 @@ export class LastKnown {
   ): Promise<T> {
     const { erasures } = this;
     try {
-      const value = await this.target.ask(question);
+      const value = await this.target.ask(question, this.channels.get(question));
       // The answer may be older than the denial.
       if (erasures !== this.erasures) return value;
       answers.delete(key);

@@ -20,6 +20,12 @@ const PAGE_RETRY_LIMIT_MS = 4_000;
  */
 const OPERATION_RETRY_LIMIT_MS = 15_000;
 
+/**
+ * A set of shared connections. Only the cluster's status uses "status", because a broker responds in order, and so any
+ * other request could delay it.
+ */
+export type Channel = "pages" | "status";
+
 /** The cluster that a console shows. */
 export class Target {
   readonly bootstrapServers: string;
@@ -43,8 +49,7 @@ export class Target {
   /** Another target for the same cluster, whose brokers this one tries too; null if there is none. */
   guide: Target | null = null;
   private ports: Promise<RecordPorts> | null = null;
-  private shared: Promise<Admin> | null = null;
-  private sharedAddresses = "";
+  private readonly shared = new Map<Channel, { readonly opening: Promise<Admin>; readonly addresses: string }>();
   /** The latest shared client that has connected, even if it is closed. */
   private latest: Admin | null = null;
   private isClosed = false;
@@ -90,8 +95,8 @@ export class Target {
    * Runs `work` with connections that all pages share. Brokers that are known to be down are not
    * contacted.
    */
-  async ask<R>(work: (admin: Admin) => Promise<R>): Promise<R> {
-    return work(await this.connection());
+  async ask<R>(work: (admin: Admin) => Promise<R>, channel: Channel = "pages"): Promise<R> {
+    return work(await this.connection(channel));
   }
 
   /**
@@ -121,9 +126,13 @@ export class Target {
 
   /** Makes later requests use new connections. The old ones are closed later, so that pending requests can complete. */
   disconnect(): void {
-    const previous = this.shared;
-    if (previous === null) return;
-    this.shared = null;
+    for (const channel of this.shared.keys()) this.retire(channel);
+  }
+
+  private retire(channel: Channel): void {
+    const previous = this.shared.get(channel)?.opening;
+    if (previous === undefined) return;
+    this.shared.delete(channel);
     const close = (): void => {
       this.onClose.delete(close);
       closeWhenOpen(previous);
@@ -135,30 +144,30 @@ export class Target {
   close(): void {
     for (const end of this.onClose) end();
     this.isClosed = true;
-    if (this.shared !== null) closeWhenOpen(this.shared);
-    this.shared = null;
+    for (const { opening } of this.shared.values()) closeWhenOpen(opening);
+    this.shared.clear();
   }
 
   /**
    * Returns the shared connections. They are replaced whenever a broker starts, stops or is paused,
    * because requests would otherwise wait for a paused broker.
    */
-  private async connection(): Promise<Admin> {
+  private async connection(channel: Channel): Promise<Admin> {
     if (this.isClosed) throw new Failure("The console is closed.");
     const reachable = this.reachable();
-    if (this.shared !== null && this.sharedAddresses === reachable) return this.shared;
-    this.disconnect();
+    const known = this.shared.get(channel);
+    if (known?.addresses === reachable) return known.opening;
+    this.retire(channel);
     const opening = this.open(reachable, undefined, PAGE_RETRY_LIMIT_MS).then((admin) => {
       admin.isShared = true;
       this.latest = admin;
       return admin;
     });
-    this.shared = opening;
-    this.sharedAddresses = reachable;
+    this.shared.set(channel, { opening, addresses: reachable });
     try {
       return await opening;
     } catch (error) {
-      if (this.shared === opening) this.shared = null;
+      if (this.shared.get(channel)?.opening === opening) this.shared.delete(channel);
       throw error;
     }
   }

@@ -93,7 +93,7 @@ export class FindingWatch {
   private async look(): Promise<void> {
     const { target } = this;
     const beganMs = target.runtime.wallMs();
-    const status = await target.ask((admin) => clusterStatus(admin, undefined, target.local?.losses));
+    const status = await target.ask((admin) => clusterStatus(admin, undefined, target.local?.losses), "status");
     const absent = status.findings.filter(({ cause }) => ABSENCES.includes(cause)).map(({ node }) => node);
     const seen = new Map(status.findings.map((each) => [`${kindOf(each)} ${each.node}`, ofFinding(each)]));
     // A broker's disk is not repaired just because the broker no longer reports it.
