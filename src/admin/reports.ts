@@ -551,10 +551,16 @@ export interface RetentionLoss {
   /** The topic's effective configs by which it would keep less. */
   readonly configs: readonly { readonly config: string; readonly from: string; readonly to: string }[];
   readonly records: number;
-  /** Number of records that are beyond the new limits. */
+  /** Number of records that are beyond the new limits. Each stays until its whole segment expires. */
   readonly expiringRecords: number;
+  /** Number of these that the next retention check deletes; null if a leader does not report that. */
+  readonly immediateRecords: number | null;
   /** Whether `expiringRecords` depends on the records' average size. */
   readonly isEstimate: boolean;
+  /** Whether the numbers include offsets that may have no record, because not all records could be read. */
+  readonly isUpperBound: boolean;
+  /** Whether nothing expires at present, because of a hold or a missing majority. */
+  readonly isPaused: boolean;
   /** Whether compaction may remove records that it keeps now. Their number depends on the keys. */
   readonly compacts: boolean;
 }

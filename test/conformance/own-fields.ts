@@ -108,8 +108,8 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   {
     message: "DescribeCluster",
-    fields: ["Request.includeRetention", "Response.retention"],
-    purpose: "what would expire without the hold on retention",
+    fields: ["Request.includeRetention", "Response.retention", "Request.retainedWith", "Response.retained"],
+    purpose: "what would expire without the hold on retention, or with other limits",
   },
   {
     message: "DescribeCluster",

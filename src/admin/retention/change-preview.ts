@@ -1,6 +1,8 @@
 import { nameOf } from "../../core/base/topic-partition.ts";
 import { affectsRetention, limitOf, shortenings } from "../../core/metadata/shortening.ts";
+import { sizeAndAgeOf } from "../../core/storage/deletion/retention-limits.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { mayRead } from "../access/topic-rights.ts";
 import type { Admin } from "../admin.ts";
 import { clusterTimeMs } from "../cluster-time.ts";
 import { alterConfigs, type ConfigChange, type Resource } from "../configs.ts";
@@ -10,6 +12,11 @@ import { withTiers } from "../topics/tiers.ts";
 import { fetchLeaderSizes } from "../topics/topic-figures.ts";
 import { describeTopics } from "../topics/topics.ts";
 import { type ChangedRetention, fetchChangedRetention } from "./changed-topics.ts";
+import { fetchForecasts } from "./forecast.ts";
+import { RecordCounter } from "./record-counts.ts";
+
+/** Size of the records that a preview reads to count them. */
+const MAX_READ_BYTES = 16 * 1024 * 1024;
 
 /** The limits that a change lowers; infinity for the others. */
 interface NewLimits {
@@ -20,8 +27,8 @@ interface NewLimits {
 }
 
 /**
- * Returns the records that a change of configs would give up, and changes nothing. It needs only Kafka's own requests.
- * Throws a `Failure` if the cluster would reject the change.
+ * Returns the records that a change of configs would give up, and changes nothing. Only Holdfast's brokers report
+ * which of them would go at once. Throws a `Failure` if the cluster would reject the change.
  */
 export async function previewConfigChange(
   admin: Admin,
@@ -65,23 +72,51 @@ async function countLosses(
   }
   const sized = topics.filter(({ name }) => Number.isFinite(limitsOf(name).bytes));
   const [offsets, { sizes, failure }] = await Promise.all([logOffsets(admin, places), fetchLeaderSizes(admin, sized)]);
+  const lowered = [...limits].filter(([, { ageMs, bytes }]) => Number.isFinite(Math.min(ageMs, bytes)));
+  const forecasts = await fetchForecasts(
+    admin,
+    places,
+    new Map(lowered.map(([topic]) => [topic, sizeAndAgeOf(changeOf(topic).after)])),
+  );
   const unknown = failure === null ? [] : [failure.message];
-  const losses = topics.map(({ name: topic, partitions }): RetentionLoss => {
-    const loss = { records: 0, expiringRecords: 0 };
+  const counter = new RecordCounter(admin, MAX_READ_BYTES);
+  const losses: RetentionLoss[] = [];
+  for (const { name: topic, partitions } of topics) {
+    const { ageMs, bytes, compacts, dropsRemote } = limitsOf(topic);
+    const isReadable = !counter.isExhausted && (await mayRead(admin, topic));
+    const loss = { records: 0, expiringRecords: 0, immediateRecords: 0, isUpperBound: false, isPaused: false };
+    let isTimeKnown = true;
     const uncounted: number[] = [];
     for (const partition of partitions) {
-      const name = nameOf({ ...partition, topic });
-      const log = offsets.get(name);
+      const place = { ...partition, topic };
+      const name = nameOf(place);
+      const [log, forecast] = [offsets.get(name), forecasts.get(name)];
       const start = log && newStart(limitsOf(topic), partition, log, firstYoung.get(name), sizes.get(name));
-      if (log !== undefined) loss.records += log.end - log.start;
-      if (log === undefined || start === undefined) uncounted.push(partition.partition);
-      else loss.expiringRecords += Math.min(start, log.end) - log.start;
+      if (start === undefined) uncounted.push(partition.partition);
+      if (log === undefined) continue;
+      const localStart = dropsRemote ? partition.tiers?.remoteOnly.to : undefined;
+      const next = Math.max(log.start, forecast?.retainedOffset ?? 0, localStart ?? 0);
+      const ends = [log.end, Math.max(start ?? 0, next), next].map((end) => Math.min(end, log.end));
+      const counts = isReadable || log.end === log.start ? await counter.countBelow(place, log, ends) : null;
+      const [records, expiring, immediate] = counts ?? ends.map((end) => end - log.start);
+      loss.records += records;
+      loss.expiringRecords += expiring;
+      loss.immediateRecords += immediate;
+      loss.isUpperBound ||= counts === null;
+      loss.isPaused ||= forecast?.isPaused === true;
+      isTimeKnown &&= forecast !== undefined || !Number.isFinite(Math.min(ageMs, bytes));
     }
     if (uncounted.length > 0)
       unknown.push(`Not counted: partition${uncounted.length > 1 ? "s" : ""} ${uncounted.join(", ")} of ${topic}.`);
-    const { bytes, compacts } = limitsOf(topic);
-    return { topic, configs: shorteningsOf(changeOf(topic)), ...loss, isEstimate: Number.isFinite(bytes), compacts };
-  });
+    losses.push({
+      topic,
+      configs: shorteningsOf(changeOf(topic)),
+      ...loss,
+      immediateRecords: isTimeKnown ? loss.immediateRecords : null,
+      isEstimate: Number.isFinite(bytes),
+      compacts,
+    });
+  }
   return { losses, unknown };
 }
 

@@ -25,6 +25,10 @@ export const OWN_REQUEST_FIELDS = {
   /** Id of the clients whose pushed metrics are wanted. Of other clients, only their number is returned. */
   metricsOf: string("2+", { nullable: "2+", default: null, tag: 10_002 }),
   includeRetention: bool("2+", { tag: 10_003 }),
+  /** Topics with the limits of a change of retention. Infinity means no limit. */
+  retainedWith: struct("2+", { nullable: "2+", default: null, tag: 10_152 }).of({
+    topics: array("2+").of({ topic: string("2+"), retentionMs: float64("2+"), retentionBytes: float64("2+") }),
+  }),
   includeAccess: bool("2+", { tag: 10_040 }),
   /** Two topics, of which the second would get records of the first. */
   newReaderOf: struct("2+", { nullable: "2+", default: null, tag: 10_047 }).of({
@@ -122,6 +126,14 @@ export const OWN_RESPONSE_FIELDS = {
     isLoadingGroups: bool("2+"),
     /** The groups that would lose committed offsets, with the number of these. */
     groups: array("2+").of({ groupId: string("2+"), offsets: int32("2+") }),
+  }),
+  /** The first offset that would stay with the limits of `retainedWith`, in each partition that this broker leads. */
+  retained: array("2+", { tag: 10_152 }).of({
+    topic: string("2+"),
+    partition: int32("2+"),
+    retainedOffset: int64("2+"),
+    /** Whether nothing may expire at present. */
+    isPaused: bool("2+"),
   }),
   /** Port of `http.listeners`; 0 if there is no fixed one, or the client may not describe everything. */
   httpPort: int32("2+", { tag: 10_091 }),

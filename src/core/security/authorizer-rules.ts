@@ -214,6 +214,7 @@ export const API_RULES = {
     clients: inHandler("Describe Cluster", "connected clients"),
     access: inHandler("Describe Cluster", "the users in a broker's file"),
     retention: inHandler("Describe Cluster", "what retention would delete"),
+    retained: inHandler("Describe Topic", "what a shorter retention would delete"),
     idle: inHandler("Describe Cluster", "idle groups and transactional ids"),
     prune: inHandler("Alter Cluster", "to delete idle transactional ids"),
     undoable: perResource("Describe Topic", "to see it in `holdfast undo`"),

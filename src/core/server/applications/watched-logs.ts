@@ -130,9 +130,10 @@ export class WatchedLogs {
     const known = this.forecasts.get(log);
     if (known !== undefined && atMs - known.atMs < Math.max(MIN_FORECAST_MS, Math.min(periodMs, retentionMs / 100)))
       return known.expiring;
+    const limits = { retentionMs: EXPIRING_SHARE * retentionMs, retentionBytes: EXPIRING_SHARE * retentionBytes };
     let expiring = 0;
     log.guard(() => {
-      expiring = Math.max(0, firstRetainedOffset(log, EXPIRING_SHARE));
+      expiring = Math.max(0, firstRetainedOffset(log, limits));
     });
     this.forecasts.set(log, { atMs, expiring });
     return expiring;

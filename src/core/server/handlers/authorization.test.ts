@@ -199,6 +199,7 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
     bounds: { body: { boundsOf: { topics: [] } } },
     clients: { body: { includeClients: true } },
     retention: { body: { includeRetention: true } },
+    retained: { body: { retainedWith: { topics: [{ topic: "orders" }] } }, lacksOtherRights: true },
     access: { body: { includeAccess: true } },
     idle: { body: { listIdleGroups: {} } },
     prune: { body: { pruneTransactions: {} } },

@@ -24,7 +24,7 @@ import { respondWithClients } from "./connected-clients.ts";
 import { respondWithHttpPort } from "./http-port.ts";
 import { listIdleGroups, listIdleTransactions, pruneTransactions } from "./idle-state.ts";
 import { respondWithNewReader } from "./new-readers.ts";
-import { respondWithRetention } from "./retention-preview.ts";
+import { respondWithRetained, respondWithRetention } from "./retention-preview.ts";
 import {
   copyKept,
   eraseCopy,
@@ -71,6 +71,11 @@ export const PRIVATE_OPERATIONS: {
   broker: [
     { field: "includeClients", needs: RULES.clients, handle: respondWithClients },
     { field: "includeRetention", needs: RULES.retention, handle: respondWithRetention },
+    {
+      field: "retainedWith",
+      needs: ({ order }) => order.topics.map(({ topic }) => [RULES.retained, topic]),
+      handle: respondWithRetained,
+    },
     {
       field: "includeAccess",
       needs: RULES.access,

@@ -1,16 +1,14 @@
 import type { Log } from "../log.ts";
-import { exceedsRetention, sizeAndAgeOf } from "./retention-limits.ts";
+import { exceedsRetention, type SizeAndAge, sizeAndAgeOf } from "./retention-limits.ts";
 
 export const UNKNOWN = -1;
 
 /**
- * Returns the log start offset after retention with this share of the log's limits, or `UNKNOWN`. Local segments of a
+ * Returns the log start offset after retention with these limits, or `UNKNOWN`. Local segments of a
  * tiered log count as if they were uploaded. Throws DiskError.
  */
-export function firstRetainedOffset(log: Log, share = 1): number {
+export function firstRetainedOffset(log: Log, limits: SizeAndAge = sizeAndAgeOf(log.config)): number {
   const { clock } = log.context.ports;
-  const { retentionMs, retentionBytes } = sizeAndAgeOf(log.config);
-  const limits = { retentionMs: share * retentionMs, retentionBytes: share * retentionBytes };
   const remote = log.remote?.extents() ?? [];
   const remoteEnd = remote.at(-1)?.end ?? log.logStartOffset;
   const mayExpire = Math.min(limits.retentionMs, limits.retentionBytes) < Number.POSITIVE_INFINITY;
