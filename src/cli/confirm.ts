@@ -21,6 +21,11 @@ export async function confirmLoss(): Promise<boolean> {
   }
 }
 
+/** A script that a user has started inherits the terminal, but usually captures or redirects the output. */
+export function isInteractive(): boolean {
+  return process.stdin.isTTY === true && process.stdout.isTTY === true;
+}
+
 /** Returns whether `confirmPlan` can succeed. */
 export function canConfirm({ yes }: { yes?: boolean }): boolean {
   return yes === true || process.stdin.isTTY === true;

@@ -44,5 +44,7 @@ function deletionText(loss: RetentionLoss): string {
   const number = immediateRecords === 0 ? "none" : `${bound}${count(immediateRecords)}`;
   const first = `deletes ${number} of ${all} ${isPaused && immediateRecords > 0 ? "once retention resumes" : "now"}`;
   const when = later === 1 ? "its segment expires" : "their segments expire";
-  return later === 0 ? first : `${first}, and ${about}${count(later)}${immediateRecords > 0 ? " more" : ""} when ${when}`;
+  return later === 0
+    ? first
+    : `${first}, and ${about}${count(later)}${immediateRecords > 0 ? " more" : ""} when ${when}`;
 }

@@ -307,7 +307,10 @@ test("Topics: a shorter retention shows what it deletes, and a protected topic r
   await page.getByRole("button", { name: "Lift it" }).click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
   await shorten("3600000");
-  await page.getByRole("dialog").getByText("from 7 days to 1 hour deletes 1 of its 2 records").waitFor();
+  await page
+    .getByRole("dialog")
+    .getByText("from 7 days to 1 hour deletes none of its 2 records now, and 1 when its segment expires")
+    .waitFor();
   assert.equal(await axe(page), "");
   await shoot(page, "retention-preview");
   await page.getByRole("button", { name: "Set it and delete records" }).click();

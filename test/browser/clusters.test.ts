@@ -11,6 +11,7 @@ import { Stage } from "./browser.ts";
 import { Clicks } from "./clicks.ts";
 import { checkPagesAfterEachTest, expect } from "./fixture.ts";
 import { checkLooks } from "./operations.ts";
+import { pageErrors } from "./pages.ts";
 
 // Tests a console that shows several clusters, one of which requires a login.
 
@@ -77,6 +78,19 @@ test("the cluster selector opens the current page for another cluster", async ()
   await page.locator(".record .value", { hasText: "tea" }).waitFor();
   await page.getByLabel("Cluster", { exact: true }).selectOption("production");
   await page.waitForURL(/\/clusters\/production\/topics/);
+  await page.context().close();
+});
+
+test("a misspelt cluster name leads to the list of clusters, and from there to the same page", async () => {
+  const page = await stage.page("", { server });
+  await page.getByRole("heading", { name: "The cluster is healthy" }).waitFor();
+  await page.goto(`${new URL(server.url).origin}/clusters/Production/topics`);
+  await expect(page.locator("main")).toContainText("Unknown cluster: Production.");
+  await expect(page.getByRole("link")).toHaveText(["production", "staging"]);
+  assert.match(pageErrors.splice(0).join("\n"), /^.*status of 404.*$/);
+  await checkLooks(page, "unknown-cluster");
+  await page.getByRole("link", { name: "production" }).click();
+  await page.getByRole("link", { name: "live" }).first().waitFor();
   await page.context().close();
 });
 

@@ -149,7 +149,11 @@ test("one dead broker is named before its effects, on Overview, in Events and in
 test("with two dead brokers, every page shows what the third knows", async () => {
   const page = await stage.visit("overview");
   await stage.cluster.broker(2).kill();
-  await checkAnswers(page, "Brokers 2 and 3 are down", [/No controller/, /can read only.*acks=all/, /Start 2 brokers/]);
+  await checkAnswers(page, "Brokers 2 and 3 are down", [
+    /No controller/,
+    /without a group can read every.*acks=all cannot write to any.*Groups cannot join/,
+    /Start 2 brokers/,
+  ]);
   await expect(page.locator(".health")).toHaveText("Outage");
   for (const [path, text] of [
     ["topics", "prod.billing.refund-0"],
@@ -193,7 +197,7 @@ test("with two silent brokers, records come from the third, and pages say so", {
   const page = await stage.visit("overview");
   await checkAnswers(page, "Brokers 2 and 3 are down", [
     /No controller/,
-    /Consumers cannot read\..*can read replicas/,
+    /Consumers cannot read any.*can read the running replicas/,
     /Resume 2 brokers/,
   ]);
   await navigate(page, "topics?topic=orders");

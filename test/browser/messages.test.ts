@@ -237,6 +237,24 @@ test("records from all partitions are merged in timestamp order", async () => {
   await page.locator(".record .value", { hasText: "by its key" }).waitFor();
 });
 
+test("in one partition, Older and Newer keep the newest record first", async () => {
+  const topic = await makeTopic(stage.cluster, "paged:1:1");
+  const records = Array.from({ length: 250 }, (_, at) => ({ value: `n-${at}` }));
+  await withAdmin(stage.cluster, (admin) => produceRecords(admin, topic, records, {}));
+  const page = await stage.visit(`topics?tab=messages&topic=${topic}`);
+  const values = page.locator(".record .value");
+  await expect(values.first()).toHaveText("n-249");
+  for (const [name, first] of [
+    ["Older", 149],
+    ["Older", 49],
+    ["Newer", 149],
+    ["Newer", 249],
+  ] as const) {
+    await page.getByRole("button", { name }).click();
+    for (const at of [0, 1]) await expect(values.nth(at)).toHaveText(`n-${first - at}`);
+  }
+});
+
 test("values are decoded with their schemas from the registry", async () => {
   const schema = JSON.stringify({ type: "record", name: "Order", fields: [{ name: "total", type: "int" }] });
   const guid = "89791762-2336-4186-9674-299b90a802e2";

@@ -79,6 +79,13 @@ test("the undo can be turned on, and a deleted topic restored, with the keyboard
     "Restored orders: 2 offsets in 1 partition, and the committed offsets of billing.",
   );
   assert.deepEqual(await valuesIn(topic), ["one", "two"]);
+  await expect(page.getByRole("region", { name: /^orders, topic deleted/ })).toContainText("Restored as orders.");
+  await checkLooks(page, "undo-restored");
+  await pressWithKeys(page, "Restore orders again");
+  await expect(page.getByRole("dialog")).toContainText("restored as orders already");
+  await expect(page.getByRole("dialog").getByRole("radio")).toHaveCount(0);
+  await checkLooks(page, "undo-again");
+  await page.keyboard.press("Escape");
 });
 
 test("a recreated topic is replaced only after its name is typed, and can then be purged", async () => {

@@ -57,18 +57,22 @@ test("a group's member gets no delegation token, which would escape the group's 
 
 test("removing access that the broker's file grants names the config", async () => {
   await cluster.run("user create filed --force");
-  for (const said of [/PLAIN; only the SCRAM passwords were deleted/, /still log in with PLAIN\./]) {
-    const { code, stderr } = await cluster.attempt("user delete filed");
-    assert.equal(code, 1);
-    assert.match(stderr, said);
-    assert.match(stderr, /user_filed from listener.name.clients.plain.sasl.jaas.config/);
-  }
+  const { code, stderr } = await cluster.attempt("user delete filed");
+  assert.equal(code, 1);
+  assert.match(stderr, /still log in with PLAIN. Remove user_filed from listener.name.clients.plain.sasl.jaas.config/);
+  assert.match((await cluster.attempt("user list")).stdout, /filed/, "a refusal changes nothing");
+  await cluster.run("user delete filed --force");
+  assert.doesNotMatch((await cluster.attempt("user list")).stdout, /filed/);
 });
 
 test("a change of ACLs that would miss its goal is refused without --force", async () => {
   const denial = "--principal User:admin --operation read --topic secret --deny";
   for (const [line, problem] of [
     [`acl create ${denial}`, /edit super.users/],
+    ["acl create --principal user:carl --operation read --topic bills", /exactly User/],
+    ["acl create --principal User:carl --consumer --topic bills --group shop.*", /\* is no wildcard/],
+    ["user create bob\t", /whitespace/],
+    ["user delete admin", /lock itself out/],
     ["acl delete --principal User:admin", /edit super.users/],
     ["acl delete --principal User:misspelt", /No ACL matches/],
   ] as const) {

@@ -94,12 +94,25 @@ test("a shorter retention needs a confirmation on a terminal, but not in a scrip
     ${holdfast} config alter topic/t retention.ms=1 | cat`,
   );
   const terminal = new Terminal(`${holdfast} exec -n 1 --topic t:1:1 -- sh ${script}`);
-  await terminal.untilShown(/from 1 day to 1 hour deletes 1 of its 2 records\.\s.*Continue\?/s);
+  await terminal.untilShown(
+    /from 1 day to 1 hour deletes none of its 2 records now, and 1 when its segment expires\.\s.*Continue\?/s,
+  );
   terminal.press("n\n");
   await terminal.untilShown(/Nothing was changed.*retention\.ms +86400000.*to 50 minutes.*Continue\?/s);
   terminal.press("y\n");
   assert.equal(await terminal.ended, 0, terminal.text);
   assert.match(terminal.text, /retention\.ms = 3000000\..*retention\.ms = 1\./s);
+});
+
+test("a user's password is replaced only after a confirmation on a terminal", { skip }, async () => {
+  const holdfast = `${process.execPath} ${MAIN}`;
+  const script = join(runtime, "user.sh");
+  await writeFile(script, `${holdfast} user create bob --password one\n`.repeat(2));
+  const terminal = new Terminal(`${holdfast} exec -n 1 -- sh ${script}`);
+  await terminal.untilShown(/User bob exists\..*Continue\?/s);
+  terminal.press("n\n");
+  assert.equal(await terminal.ended, 1, terminal.text);
+  assert.match(terminal.text, /Nothing was changed/);
 });
 
 test("control characters in names and records are escaped on a terminal, but not in a pipe", { skip }, async () => {

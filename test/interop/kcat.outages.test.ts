@@ -108,7 +108,10 @@ function startClients() {
   }
   const configs = ["-X", "auto.offset.reset=earliest", "-X", "auto.commit.interval.ms=100", "-d", "cgrp"];
   for (const partition of PARTITIONS)
-    start([...configs, "-G", newGroup(partition), "orders"], { join: /assigned: /, commit: /OffsetCommit for .*Success/ });
+    start([...configs, "-G", newGroup(partition), "orders"], {
+      join: /assigned: /,
+      commit: /OffsetCommit for .*Success/,
+    });
   return { achieved, stop: () => children.map((child) => child.kill("SIGKILL")) };
 }
 
@@ -120,7 +123,9 @@ async function compareWithClients(): Promise<Claim[]> {
     `Clients achieved ${JSON.stringify(achieved)}, but a console said:\n${[...new Set(claims.map(({ text }) => text))].join("\n")}`;
   // A promise of writes must hold from the first moment on. Reads end when an isolated broker steps down.
   const isKept = (claims: Claim[]): boolean =>
-    KINDS.every((kind) => achieved[kind] >= (kind === "read" ? Math.min : Math.max)(...claims.map((each) => each[kind][0])));
+    KINDS.every(
+      (kind) => achieved[kind] >= (kind === "read" ? Math.min : Math.max)(...claims.map((each) => each[kind][0])),
+    );
   const listen = () => Promise.all(consoles.map(async (each, at) => said[at].push(await fetchClaim(each))));
   try {
     const endMs = Date.now() + ATTEMPT_MS;
@@ -155,7 +160,9 @@ for (const states of sample(OUTAGES))
       await restartStopped(cluster);
     });
     await Promise.all(
-      cluster.brokers.map((broker, at) => (states[at] === "dead" ? broker.kill() : states[at] === "paused" && broker.pause())),
+      cluster.brokers.map((broker, at) =>
+        states[at] === "dead" ? broker.kill() : states[at] === "paused" && broker.pause(),
+      ),
     );
     await compareWithClients();
     // The console that cannot reach any broker never finds out more.

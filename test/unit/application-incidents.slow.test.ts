@@ -341,6 +341,11 @@ test("denied writes are one incident for all brokers, which why and Events tell,
   const question = { ...place, offset: 9, group: "billing" };
   const { message } = await simulated.admin(async (admin) => why(admin, await admin.runtime.recordPorts(), question));
   assert.ok(message.includes(incidents[0].message), message);
+  const unknown = await explain(simulated, "unknown", 0);
+  assert.equal(unknown.reason, "no-group");
+  assert.doesNotMatch(JSON.stringify(unknown), /Write|denied/, "the record exists, so no producer is to blame");
+  // Looking for the group has created its coordinator's topic, whose events are still on their way.
+  await simulated.pass(100);
   assert.equal((await simulated.admin(clusterStatus)).healthy, true);
   const configs = story(simulated, "config").length;
   await simulated.route("/api/topics/orders/config", { key: "max.message.bytes", value: "500" });

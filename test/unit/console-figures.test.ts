@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { describeGroup } from "../../src/admin/groups/group-description.ts";
+import type { GroupTotals } from "../../src/admin/groups/group-lags.ts";
 import { commitOffsets } from "../../src/admin/groups/groups.ts";
+import { groupText } from "../../src/cli/output/group-text.ts";
 import type {
   ClusterLag,
   ConfigEntry,
@@ -102,6 +105,19 @@ test("every route counts a partition without a committed offset as lag, and its 
       ({ name, rate }) => name === "orders" && rate > 0,
     ),
   );
+});
+
+test("the lag of a stopped group includes the partitions in which it never committed", async () => {
+  const simulated = await withOrders();
+  await simulated.route("/api/topics", { name: "parcels", partitions: 3, replicas: 3 });
+  for (const partition of [0, 1])
+    await simulated.route("/api/messages/send", { topic: "parcels", partition, value: "tea", times: 10 });
+  const offset = { topic: "parcels", partition: 0, before: null, after: 4 };
+  await simulated.admin((admin) => commitOffsets(admin, "stopped", [offset]));
+  const { totals } = await simulated.route<{ totals: GroupTotals }>("/api/groups/stopped");
+  assert.deepEqual([totals.lag, totals.uncommitted], [16, 1]);
+  const report = await simulated.admin((admin) => describeGroup(admin, "stopped"));
+  assert.match(groupText(report, { last: null, since: 0, problem: null }), /parcels +1 +- +10 +10 \(no commit\)/);
 });
 
 test("a topic's page and the topic list show the same totals", async () => {

@@ -70,7 +70,9 @@ test("a held request of any kind does not delay the status", async () => {
     for (const { partition, leader } of partitions) {
       const places = [{ partition, offset: 0, bytes: 1000 }];
       // This fetch waits for records until the test has ended.
-      void Promise.allSettled([fetchFrom(await admin.broker(leader ?? -1), "orders", places, { bytes: 1000, waitMs: 25_000 })]);
+      void Promise.allSettled([
+        fetchFrom(await admin.broker(leader ?? -1), "orders", places, { bytes: 1000, waitMs: 25_000 }),
+      ]);
     }
   });
   await simulated.pass(200);

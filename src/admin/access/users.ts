@@ -110,24 +110,40 @@ async function otherPasswordNotes(admin: Admin, user: string): Promise<string[]>
   return notes;
 }
 
-/** Deletes all SCRAM credentials of a user. Throws a `Failure` if the user has none, or can still log in with PLAIN. */
+/** Returns whether a user has a SCRAM password; null if this client may not list the users. */
+export async function userExists(admin: Admin, user: string): Promise<boolean | null> {
+  try {
+    return (await describeUsers(admin)).some((each) => each.user === user);
+  } catch (error) {
+    if (!(error instanceof DeniedFailure)) throw error;
+    return null;
+  }
+}
+
+/**
+ * Returns the reasons not to delete a user: that would not end its access, or would lock out the client that logs in as
+ * `ownUser`.
+ */
+export async function deletionObstacles(admin: Admin, user: string, ownUser: string | undefined): Promise<string[]> {
+  const configs = await plainConfigsOf(admin, user);
+  const plain = `User ${user} could still log in with PLAIN. Remove user_${user} from ${configs.join(" and ")}, or from the JAAS file or KAFKA_CLIENT_USERS, and restart the brokers. In the Helm chart, remove ${user} from auth.users and seed.acls, and upgrade.`;
+  return [
+    ...(user === ownUser ? [`This program logs in as ${user}, and would lock itself out.`] : []),
+    ...(configs.length > 0 ? [plain] : []),
+  ];
+}
+
+/** Deletes all SCRAM credentials of a user. Throws a `Failure` if the user has none. */
 export async function deleteUser(admin: Admin, user: string): Promise<void> {
   const found = (await needing([onCluster("alter")], () => describeUsers(admin))).find((each) => each.user === user);
-  const configs = await plainConfigsOf(admin, user);
-  if (found !== undefined) {
-    const link = await admin.anyWithController();
-    // A request may change each user only once, so each mechanism needs its own request. This client's mechanism comes
-    // last, because it loses its connection if it deletes itself.
-    const rank = (name: string): number => Number(name === admin.runtime.sasl?.mechanism);
-    const mechanisms = found.mechanisms.map(({ mechanism }) => mechanism).sort((a, b) => rank(a) - rank(b));
-    for (const mechanism of mechanisms) await deletePassword(link, user, mechanism);
-  }
-  if (configs.length > 0)
-    throw new Failure(
-      `User ${user} can still log in with PLAIN${found === undefined ? "" : "; only the SCRAM passwords were deleted"}.`,
-      `Remove user_${user} from ${configs.join(" and ")}, or from the JAAS file or KAFKA_CLIENT_USERS, and restart the brokers. In the Helm chart, remove ${user} from auth.users and seed.acls, and upgrade.`,
-    );
-  if (found === undefined) throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users.");
+  if (found === undefined)
+    throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users with SCRAM.");
+  const link = await admin.anyWithController();
+  // A request may change each user only once, so each mechanism needs its own request. This client's mechanism comes
+  // last, because it loses its connection if it deletes itself.
+  const rank = (name: string): number => Number(name === admin.runtime.sasl?.mechanism);
+  const mechanisms = found.mechanisms.map(({ mechanism }) => mechanism).sort((a, b) => rank(a) - rank(b));
+  for (const mechanism of mechanisms) await deletePassword(link, user, mechanism);
 }
 
 export function deletePassword(link: BrokerLink, user: string, mechanismName: string): Promise<void> {

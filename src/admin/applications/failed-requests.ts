@@ -14,7 +14,7 @@ const TIMEOUT_MS = 3_000;
 const FIRST_VERSION = 2;
 
 type BrokerReport = NonNullable<DescribeClusterResponse["applications"]>;
-type Counted = BrokerReport["failures"][number];
+export type Counted = BrokerReport["failures"][number];
 
 /** Returns each broker's report by its id; null if it is silent, Apache Kafka or an earlier release. */
 export async function fetchApplicationReports(admin: Admin): Promise<Map<number, BrokerReport | null>> {
@@ -42,6 +42,19 @@ export function failureIncidents(reports: Iterable<BrokerReport | null>, nowMs: 
     merged.set(id, { ...(known.subject === "Describe" ? each : known), ...sums });
   }
   return Array.from(merged, ([id, each]) => describe(id, each, nowMs)).sort((a, b) => b.since - a.since);
+}
+
+const PRODUCERS_CAUSES: readonly string[] = [
+  "too-large",
+  "invalid-records",
+  "schema-rejected",
+  "transaction-rejected",
+] satisfies FailureCause[];
+
+/** Returns the kind of client that fails like this; null if it may be either. */
+export function roleOf({ cause, subject, resourceType }: Counted): "producer" | "consumer" | null {
+  if (PRODUCERS_CAUSES.includes(cause) || (cause === "denied" && subject === "Write")) return "producer";
+  return resourceType === AclResource.group || (cause === "denied" && subject === "Read") ? "consumer" : null;
 }
 
 const RESOURCES: Readonly<Record<number, readonly [field: string, noun: string] | undefined>> = {

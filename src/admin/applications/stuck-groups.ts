@@ -53,7 +53,7 @@ async function measure(admin: Admin, suspects: readonly Suspect[]): Promise<Lagg
   const states = new Map(
     suspects.map(({ groupId, partitions, isPresumed }) => [
       groupId,
-      { committed: partitions.map((each) => ({ ...each, isPresumed })), members: [] },
+      { committed: partitions.map((each) => ({ ...each, isPresumed })), members: [], isExcerpt: true },
     ]),
   );
   return (await measureProgress(admin, states, { withStarts: true }))

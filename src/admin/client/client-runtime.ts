@@ -32,7 +32,12 @@ export interface ClientRuntime {
    */
   readonly currentToken?: () => Promise<string>;
   /** The SASL mechanism, and a way to reach the same listeners as somebody else; absent without SASL. */
-  readonly sasl?: { readonly mechanism: string; withLogin(login: PersonalLogin): ClientRuntime };
+  readonly sasl?: {
+    readonly mechanism: string;
+    /** Name of the user; undefined if the mechanism has none. */
+    readonly user: string | undefined;
+    withLogin(login: PersonalLogin): ClientRuntime;
+  };
   /** Keeps connections from repeating denied requests; absent for clients that do not poll. */
   readonly denials?: DenialMemory;
   recordPorts(): Promise<RecordPorts>;

@@ -123,7 +123,13 @@ export function securedRuntime(
     network,
     timeouts,
     httpLogin,
-    ...(login && { sasl: { mechanism: login.mechanism.name, withLogin: (person) => withLogin(login, person) } }),
+    ...(login && {
+      sasl: {
+        mechanism: login.mechanism.name,
+        user: login.options.get("username"),
+        withLogin: (person) => withLogin(login, person),
+      },
+    }),
     ...(tokens === null ? {} : { currentToken: () => currentToken(tokens, source) }),
     hasCredentials: login !== null || tls?.client("client").key !== undefined,
   };

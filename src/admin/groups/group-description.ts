@@ -5,7 +5,7 @@ import { ErrorCode } from "../../core/protocol/errors.ts";
 import { ProtocolError } from "../../core/protocol/protocol-error.ts";
 import type { Admin } from "../admin.ts";
 import type { BrokerLink } from "../client/broker-link.ts";
-import { LATEST, offsetsAt } from "../records/partition-offsets.ts";
+import { EARLIEST, LATEST, offsetsAt } from "../records/partition-offsets.ts";
 import { type CommittedOffset, fetchCommitted } from "./committed-offsets.ts";
 import { callCoordinator, groupNotFound } from "./groups.ts";
 import { partitionLag } from "./partition-lag.ts";
@@ -76,6 +76,8 @@ export interface GroupPartition extends TopicPartition {
    * finished; null without a committed offset.
    */
   readonly lag: number | null;
+  /** Like `lag`, but the whole log if there is no committed offset. */
+  readonly unread: number;
   /**
    * Id of the member that owns the partition; null if there is none. In a share group, a partition
    * may have several owners, whose ids are separated by commas.
@@ -90,8 +92,8 @@ export interface GroupPartition extends TopicPartition {
 const RESPONSE_TIMEOUT_MS = 4_000;
 
 /**
- * Returns a group's state, members, committed offsets and lag. Throws a `Failure` if the group does
- * not exist.
+ * Returns a group's state, members, committed offsets and lag in all partitions of its topics. Throws a `Failure` if the
+ * group does not exist.
  */
 export async function describeGroup(admin: Admin, group: string): Promise<GroupReport> {
   const { coordinator, state, protocol, epoch, assignmentEpoch, members, committed } = await describeGroupWithoutLags(
@@ -266,36 +268,37 @@ async function withLags(
   members: readonly GroupMember[],
 ): Promise<GroupPartition[]> {
   const committed = new Map(committedOffsets.map((each) => [nameOf(each), each]));
-  const all = new Map<string, TopicPartition>(committedOffsets.map((each) => [nameOf(each), each]));
   const owners = new Map<string, string[]>();
-  for (const { memberId, partitions } of members) {
-    for (const { topic, partition } of partitions) {
-      const name = nameOf({ topic, partition });
-      owners.set(name, [...(owners.get(name) ?? []), memberId]);
-      if (!all.has(name)) all.set(name, { topic, partition });
-    }
-  }
-  // Ignore the offsets of deleted topics, because including those topics would make the request for
-  // end offsets fail for all topics.
-  const existing = await existingPartitions(admin, [...all.values()]);
-  const ends = await offsetsAt(admin, existing, LATEST);
+  for (const { memberId, partitions } of members)
+    for (const name of partitions.map(nameOf)) owners.set(name, [...(owners.get(name) ?? []), memberId]);
+  const existing = await existingPartitions(admin, [
+    ...committedOffsets,
+    ...members.flatMap((each) => each.partitions),
+  ]);
+  const uncommitted = existing.filter((each) => !committed.has(nameOf(each)));
+  const [ends, starts] = await Promise.all([
+    offsetsAt(admin, existing, LATEST),
+    offsetsAt(admin, uncommitted, EARLIEST),
+  ]);
   return existing
     .map(({ topic, partition }) => {
       const name = nameOf({ topic, partition });
       const known = committed.get(name);
       const end = ends.get(name) as number;
-      const lag = known === undefined ? null : partitionLag({ ...known, start: -1, end });
+      const unread = partitionLag({ committed: -1, ...known, start: starts.get(name) ?? -1, end });
+      const lag = known === undefined ? null : unread;
       const memberIds = owners.get(name) ?? [];
       const memberId = memberIds.length === 0 ? null : memberIds.join(",");
-      return { topic, partition, committed: known?.committed ?? null, end, lag, memberId, memberIds };
+      return { topic, partition, committed: known?.committed ?? null, end, lag, unread, memberId, memberIds };
     })
     .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
 }
 
+/** Returns all partitions of the topics of `partitions`. A deleted topic has none. */
 async function existingPartitions(admin: Admin, partitions: readonly TopicPartition[]): Promise<TopicPartition[]> {
   if (partitions.length === 0) return [];
   const { topics } = await admin.metadata([...groupPartitionsByTopic(partitions).keys()]);
-  return partitions.filter(({ topic, partition }) =>
-    topics.some(({ name, partitions: each }) => name === topic && each.some((p) => p.partitionIndex === partition)),
+  return topics.flatMap(({ name, partitions: all }) =>
+    all.map(({ partitionIndex }) => ({ topic: name ?? "", partition: partitionIndex })),
   );
 }

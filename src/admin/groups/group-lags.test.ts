@@ -104,7 +104,7 @@ function fakeAdmin(fake: FakeCluster): { admin: Admin; requests: string[] } {
 
 test("fetching the lag of many groups takes one request per coordinator and one per leader", async () => {
   const { admin: fake, requests } = fakeAdmin({
-    committed: { a: { "t-0": 10, "t-1": 5 }, b: { "t-0": 90 }, c: {} },
+    committed: { a: { "t-0": 10, "t-1": 5 }, b: { "t-0": 90, "t-1": 50 }, c: {} },
     ends: { t: [100, 50] },
   });
   const lags = await fetchLags(fake, [
@@ -114,7 +114,7 @@ test("fetching the lag of many groups takes one request per coordinator and one 
   ]);
   assert.deepEqual(lags, [
     { group: "a", lag: 135, partitions: 2, unknown: 0, problem: null },
-    { group: "b", lag: 10, partitions: 1, unknown: 0, problem: null },
+    { group: "b", lag: 10, partitions: 2, unknown: 0, problem: null },
     { group: "c", lag: 0, partitions: 0, unknown: 0, problem: null },
   ]);
   assert.deepEqual(requests.sort(), ["ListOffsets 1", "ListOffsets 2", "OffsetFetch 1", "OffsetFetch 2"]);

@@ -29,6 +29,8 @@ export interface RequestedGroup {
 export interface GroupState {
   readonly committed: readonly CommittedOffset[];
   readonly members: readonly Pick<GroupMember, "memberId" | "partitions">[];
+  /** Whether only the partitions in `committed` are of interest. */
+  readonly isExcerpt?: boolean;
 }
 
 export interface PartitionLag extends PartitionWithLeader, LagOffsets {
@@ -130,12 +132,12 @@ export function topicsOf({ committed, members }: GroupState): string[] {
 type Leaders = ReadonlyMap<string, ReadonlyMap<number, number | null>>;
 
 /**
- * Returns the partitions with a committed offset, and all other partitions of the assigned topics.
- * Members share all partitions of those topics, so one without an owner is not being read.
+ * Returns all partitions of the topics that a group reads, or has read. Its members share all of them, so one without an
+ * owner or a commit is not being read.
  */
-function partitionsOf({ committed, members }: GroupState, leaders: Leaders): CommittedOffset[] {
-  const found = new Map(committed.map((each) => [nameOf(each), each]));
-  for (const topic of topicsOf({ committed: [], members })) {
+function partitionsOf(state: GroupState, leaders: Leaders): CommittedOffset[] {
+  const found = new Map(state.committed.map((each) => [nameOf(each), each]));
+  for (const topic of state.isExcerpt ? [] : topicsOf(state)) {
     for (const partition of leaders.get(topic)?.keys() ?? []) {
       const name = nameOf({ topic, partition });
       if (!found.has(name)) found.set(name, { topic, partition, committed: -1 });

@@ -173,7 +173,7 @@ export class ShareReader {
 
   private async hasGroupFinished(): Promise<boolean> {
     const { offsets } = await describeGroup(this.admin, this.member.groupId);
-    const own = offsets.filter(({ topic }) => topic === this.topic);
+    const own = offsets.filter(({ topic, lag, memberId }) => topic === this.topic && (lag ?? memberId) !== null);
     if (own.some(({ lag }) => (lag ?? 0) > 0)) return false;
     // A group that starts at `earliest` stores no offset until its first acknowledgement.
     const unstarted = own.filter(({ lag }) => lag === null);

@@ -9,10 +9,7 @@ export interface Ability {
   readonly text: string;
 }
 
-type Facts = Pick<
-  ClusterStatus,
-  "findings" | "hasController" | "brokers" | "readable" | "availability"
->;
+type Facts = Pick<ClusterStatus, "findings" | "hasController" | "brokers" | "readable" | "availability">;
 
 /** Problems that affect clients only through partitions that the status counts. Any other may affect more. */
 const COUNTED: readonly string[] = [
@@ -48,7 +45,10 @@ function reading({ availability: { read, commit } }: Facts, others: readonly str
   if (!allWork(read)) return limited("Consumers", "read", read);
   if (!others.every((cause) => ONLY_WRITES.includes(cause)))
     return { works: "partly", text: "Every partition has a leader, but some reads may fail." };
-  return { works: "yes", text: `${allWork(commit) ? "Consumers" : "Consumers without a group"} can read every partition.` };
+  return {
+    works: "yes",
+    text: `${allWork(commit) ? "Consumers" : "Consumers without a group"} can read every partition.`,
+  };
 }
 
 function readingReplicas({ readable: { fromReplica }, availability: { read } }: Facts): Ability[] {
@@ -60,7 +60,11 @@ function writing({ availability: { read, write }, brokers }: Facts, others: read
   const full = others.filter((cause) => cause === "disk-full").length;
   if (full > 0 && full >= brokers.length) return { works: "no", text: "Producers cannot write to the full disks." };
   if (!allWork(write))
-    return limited(write.failing > read.failing || write.unknown > read.unknown ? "Producers with acks=all" : "Producers", "write to", write);
+    return limited(
+      write.failing > read.failing || write.unknown > read.unknown ? "Producers with acks=all" : "Producers",
+      "write to",
+      write,
+    );
   if (full > 0) return { works: "partly", text: "Producers can write only where the leader has room." };
   if (others.length > 0) return { works: "partly", text: "Some writes may fail or be slow." };
   return { works: "yes", text: "Producers can write to every partition." };

@@ -19,7 +19,11 @@ export const OUTAGES: readonly string[] = [
 ] satisfies Cause[];
 export const ABSENCES: readonly string[] = ["broker-missing", "broker-unreachable"] satisfies Cause[];
 /** Causes that brokers report about a peer that does not keep up, including a peer that is simply down. */
-export const SUSPICIONS: readonly string[] = ["partitions-stalled", "leader-unreachable", "link-broken"] satisfies Cause[];
+export const SUSPICIONS: readonly string[] = [
+  "partitions-stalled",
+  "leader-unreachable",
+  "link-broken",
+] satisfies Cause[];
 /** Causes of which the summary has every finding. Of the others, it has the first. */
 const COMPLETE: readonly string[] = [...ABSENCES, "broker-behind", "disk-full", "controller-missing"];
 

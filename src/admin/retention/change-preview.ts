@@ -1,6 +1,5 @@
 import { nameOf } from "../../core/base/topic-partition.ts";
 import { affectsRetention, limitOf, shortenings } from "../../core/metadata/shortening.ts";
-import { sizeAndAgeOf } from "../../core/storage/deletion/retention-limits.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { mayRead } from "../access/topic-rights.ts";
 import type { Admin } from "../admin.ts";
@@ -76,7 +75,7 @@ async function countLosses(
   const forecasts = await fetchForecasts(
     admin,
     places,
-    new Map(lowered.map(([topic]) => [topic, sizeAndAgeOf(changeOf(topic).after)])),
+    new Map(lowered.map(([topic]) => [topic, changeOf(topic).after])),
   );
   const unknown = failure === null ? [] : [failure.message];
   const counter = new RecordCounter(admin, MAX_READ_BYTES);

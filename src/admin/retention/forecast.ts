@@ -1,6 +1,6 @@
 import { nameOf } from "../../core/base/topic-partition.ts";
+import { limitOf, type Retention } from "../../core/metadata/shortening.ts";
 import { Apis } from "../../core/protocol/apis.ts";
-import type { SizeAndAge } from "../../core/storage/deletion/retention-limits.ts";
 import { Failure } from "../../runtime/failure.ts";
 import type { Admin } from "../admin.ts";
 import type { PartitionWithLeader } from "../records/partition-offsets.ts";
@@ -21,12 +21,18 @@ export interface Forecast {
 export async function fetchForecasts(
   admin: Admin,
   places: readonly PartitionWithLeader[],
-  limits: ReadonlyMap<string, SizeAndAge>,
+  limits: ReadonlyMap<string, Retention>,
 ): Promise<Map<string, Forecast>> {
   const forecasts = new Map<string, Forecast>();
   const ask = async (leader: number, led: readonly PartitionWithLeader[]): Promise<void> => {
     const names = new Set(led.map(({ topic }) => topic));
-    const topics = [...limits].flatMap(([topic, each]) => (names.has(topic) ? { topic, ...each } : []));
+    const topics = [...limits]
+      .filter(([topic]) => names.has(topic))
+      .map(([topic, each]) => ({
+        topic,
+        retentionMs: limitOf(each, "retentionMs"),
+        retentionBytes: limitOf(each, "retentionBytes"),
+      }));
     try {
       const link = await admin.broker(leader);
       if (topics.length === 0 || (link.versionOf(Apis.DescribeCluster) ?? 0) < 2) return;

@@ -1,4 +1,11 @@
-import { baseOffset, batchBytes, hasBatch, isControl, lastOffset, recordCount } from "../../core/protocol/records/batch.ts";
+import {
+  baseOffset,
+  batchBytes,
+  hasBatch,
+  isControl,
+  lastOffset,
+  recordCount,
+} from "../../core/protocol/records/batch.ts";
 import { Failure } from "../../runtime/failure.ts";
 import type { Admin } from "../admin.ts";
 import { fetchPartition } from "../records/fetch-records.ts";
@@ -46,7 +53,12 @@ export class RecordCounter {
   private async read({ leader, ...place }: PartitionWithLeader, offset: number): Promise<Uint8Array | null> {
     if (leader === null || this.isExhausted) return null;
     try {
-      const { records } = await fetchPartition(this.admin, leader, { ...place, offset }, { bytes: FETCH_BYTES, waitMs: 0 });
+      const { records } = await fetchPartition(
+        this.admin,
+        leader,
+        { ...place, offset },
+        { bytes: FETCH_BYTES, waitMs: 0 },
+      );
       this.remainingBytes -= records?.length ?? 0;
       return records;
     } catch (error) {

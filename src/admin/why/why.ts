@@ -1,5 +1,5 @@
 import type { Admin } from "../admin.ts";
-import { failureIncidents, fetchApplicationReports } from "../applications/failed-requests.ts";
+import { type Counted, failureIncidents, fetchApplicationReports, roleOf } from "../applications/failed-requests.ts";
 import { groupIncident } from "../applications/group-incidents.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import { CAUSES, type Cause, possibleReasonsText } from "./why-causes.ts";
@@ -101,7 +101,11 @@ async function withIncidents(
   const [mayBeFailing, mayBeJudged] = [MAY_BE_FAILING, MAY_BE_JUDGED].map((each) => each.includes(finding.reason));
   if (!mayBeFailing && !mayBeJudged) return finding;
   const [reports, nowMs] = [[...(await fetchApplicationReports(admin)).values()], admin.runtime.wallMs()];
-  const failures = failureIncidents(mayBeFailing ? reports : [], nowMs)
+  // A producer's failures explain only a missing record, and a consumer's only what its group does.
+  const isOfRole = (failure: Counted): boolean =>
+    roleOf(failure) !== (finding.reason === "not-written" ? "consumer" : "producer");
+  const relevant = reports.map((report) => report && { ...report, failures: report.failures.filter(isOfRole) });
+  const failures = failureIncidents(mayBeFailing ? relevant : [], nowMs)
     .filter((each) => each.topic === topic || each.group === group)
     .slice(0, MAX_FAILURES);
   const verdicts = (mayBeJudged ? reports : [])

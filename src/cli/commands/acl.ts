@@ -30,7 +30,7 @@ export function define(): Command {
   addResourceOptions(acl.command("create").alias("alter").description("add an ACL"))
     .option("--producer", "add what a producer needs on --topic, and on any --transactional-id")
     .option("--consumer", "add what a consumer needs on --topic and --group")
-    .option("--force", "add an entry although it has no effect on this principal")
+    .option("--force", "add an entry although it seems to have no effect")
     .addHelpText("after", "\nExample:\n  holdfast acl create --topic orders --principal User:billing --operation read")
     .action(create);
   addResourceOptions(acl.command("delete").description("delete the entries that match"))
@@ -93,6 +93,9 @@ async function create(options: AclOptions): Promise<void> {
   );
   await withAdmin(options, async (admin) => {
     const { createAcl } = await import("../../admin/access/acls.ts");
+    const { aclMistakes } = await import("../../admin/access/mistakes.ts");
+    const { refuseUnlessForced } = await import("../missed-target.ts");
+    refuseUnlessForced(aclMistakes(acls), options, "create the entry as it is");
     await requireEffect(admin, options, options.deny ? "forbid" : "allow");
     for (const acl of acls) await createAcl(admin, acl);
     await show(acls, options);

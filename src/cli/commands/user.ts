@@ -26,11 +26,12 @@ export function define(): Command {
     )
     .option("--password <password>", "the password (default: a random one, which is printed)", nonEmpty("--password"))
     .option("--password-stdin", "read the password from standard input")
-    .option("--force", "set it although the user's password for PLAIN stays valid")
+    .option("--force", "set it without asking, and although the user's password for PLAIN stays valid")
     .addHelpText("after", "\nExample:\n  holdfast user create alice --password-stdin < alice.txt")
     .action(create);
   addCommonOptions(user.command("delete").description("delete a user"))
     .argument("<name>", "name of the user", nonEmptyName("user"))
+    .option("--force", "delete it although its password for PLAIN stays valid, or this command logs in as it")
     .action(remove);
   return user;
 }
@@ -61,7 +62,7 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
       import("../../admin/access/users.ts"),
       import("../output/output.ts"),
     ]);
-    if (!options.force) await refuseIfPlain(admin, user);
+    if (!options.force) await checkTarget(admin, user, options);
     for (const text of await replacePassword(admin, user, password, mechanism)) output.note(text);
     // The password is only printed if it was generated.
     const shown = given === undefined ? { password } : {};
@@ -70,12 +71,21 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
   });
 }
 
-async function refuseIfPlain(admin: Admin, user: string): Promise<void> {
+/** Throws a `Failure` if the password would miss its user, or if a person at a terminal wants to keep the old one. */
+async function checkTarget(admin: Admin, user: string, { json }: PasswordOptions): Promise<void> {
+  const { spaceMistake } = await import("../../admin/access/mistakes.ts");
+  const { userExists } = await import("../../admin/access/users.ts");
   const { plainConfigsOf } = await import("../../admin/access/configured-access.ts");
   const { refuseUnlessForced } = await import("../missed-target.ts");
   const configs = await plainConfigsOf(admin, user);
   const problems = configs.map((each) => `User ${user} could still log in with PLAIN, with user_${user} in ${each}.`);
   refuseUnlessForced(problems, {}, "set only the password for SCRAM");
+  refuseUnlessForced([spaceMistake("user name", user) ?? []].flat(), {}, "use it anyway");
+  const { confirmLoss, isInteractive } = await import("../confirm.ts");
+  if (json === true || !isInteractive() || (await userExists(admin, user)) !== true) return;
+  const { note } = await import("../output/output.ts");
+  note(`User ${user} exists. Its current password will stop working.`);
+  if (!(await confirmLoss())) throw new Failure("Nothing was changed.");
 }
 
 async function readPasswordFromStdin(): Promise<string> {
@@ -92,12 +102,15 @@ async function readPasswordFromStdin(): Promise<string> {
   throw new Failure("--password-stdin: standard input is empty.", "", ExitCode.usage);
 }
 
-async function remove(user: string, options: CommonOptions): Promise<void> {
+async function remove(user: string, options: CommonOptions & ForceOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const [{ deleteUser }, output] = await Promise.all([
+    const [{ deleteUser, deletionObstacles }, { refuseUnlessForced }, output] = await Promise.all([
       import("../../admin/access/users.ts"),
+      import("../missed-target.ts"),
       import("../output/output.ts"),
     ]);
+    const obstacles = await deletionObstacles(admin, user, admin.runtime.sasl?.user);
+    refuseUnlessForced(obstacles, options, "delete the passwords for SCRAM anyway");
     await deleteUser(admin, user);
     if (options.json) output.printJson({ user, deleted: true });
   });

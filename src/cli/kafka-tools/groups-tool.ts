@@ -95,7 +95,9 @@ async function describe(admin: Admin, groups: readonly string[], args: Arguments
 
 async function printOffsets(admin: Admin, group: string): Promise<void> {
   const { offsets, members } = await describeGroup(admin, group);
-  const rows = offsets.map(({ topic, partition, committed, end, memberId }) => {
+  // Kafka's tool omits a partition that has neither a commit nor an owner.
+  const shown = offsets.filter(({ committed, memberId }) => committed !== null || memberId !== null);
+  const rows = shown.map(({ topic, partition, committed, end, memberId }) => {
     const member = members.find((each) => each.memberId === memberId);
     const lag = committed === null ? null : end - committed;
     return [group, topic, partition, committed, end, lag, memberId, member?.host, member?.clientId];

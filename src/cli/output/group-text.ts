@@ -34,12 +34,12 @@ function clientText({ clientId, host }: GroupMember): string {
 
 function offsetTable({ members, offsets }: GroupReport): string {
   const clientOf = new Map(members.map((member) => [member.memberId, clientText(member)]));
-  const rows = offsets.map(({ topic, partition, committed, end, lag, memberIds }) => [
+  const rows = offsets.map(({ topic, partition, committed, end, unread, memberIds }) => [
     topic,
     partition,
     String(committed ?? "-"),
     end,
-    String(lag ?? "-"),
+    `${unread}${committed === null && unread > 0 ? " (no commit)" : ""}`,
     memberIds.length === 0 ? "-" : memberIds.map((id) => clientOf.get(id) ?? id).join(", "),
   ]);
   return table(["topic", "partition", "committed", "end", "lag", "read by"], rows);

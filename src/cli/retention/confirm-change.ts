@@ -3,7 +3,7 @@ import type { ConfigChange, Resource } from "../../admin/configs.ts";
 import { previewConfigChange } from "../../admin/retention/change-preview.ts";
 import { mayLoseRecords, previewLines } from "../../console/retention-text.ts";
 import { Failure } from "../../runtime/failure.ts";
-import { confirmLoss } from "../confirm.ts";
+import { confirmLoss, isInteractive } from "../confirm.ts";
 import { note } from "../output/output.ts";
 
 /**
@@ -16,8 +16,7 @@ export async function confirmConfigChange(
   changes: readonly ConfigChange[],
   { yes, json }: { readonly yes?: boolean; readonly json?: boolean },
 ): Promise<void> {
-  // A script that a user has started inherits the terminal, but usually captures or redirects the output.
-  if (yes === true || json === true || process.stdin.isTTY !== true || process.stdout.isTTY !== true) return;
+  if (yes === true || json === true || !isInteractive()) return;
   const preview = await previewConfigChange(admin, resource, changes);
   if (!mayLoseRecords(preview)) return;
   for (const line of previewLines(preview)) note(line);

@@ -73,8 +73,27 @@ export function addPages(app: Hono, tab = TAB): void {
   });
 }
 
+/** Sends a page that has the console's styles but none of its scripts, with `content` in a card. */
+export function sendStaticPage(
+  context: Context,
+  title: string,
+  content: ReturnType<typeof html>,
+  policyOf = contentSecurityPolicy,
+): Promise<Response> {
+  const main = html`<main class="sign-in"><section class="card">
+    <p class="brand"><span class="brand-mark" aria-hidden="true"><i></i><i></i><i></i></span>Holdfast</p>
+    ${content}
+  </section></main>`;
+  const edit = (shell: string): string =>
+    shell
+      .replace(/<script.*?<\/script>|<link rel="modulepreload".*?>/gs, "")
+      .replace(/<title>.*?<\/title>/, `<title>${title} · Holdfast</title>`)
+      .replace(/<header.*<\/main>/s, () => String(main));
+  return sendPage(context, edit, policyOf);
+}
+
 /** Sends the page for the request's path, as `edit` changes it. */
-export async function sendPage(
+async function sendPage(
   context: Context,
   edit: (page: string) => string,
   policyOf = contentSecurityPolicy,

@@ -18,6 +18,7 @@ import { recognizeRepeats } from "./routes/repeated-requests.ts";
 import { addRoutes } from "./routes/routes.ts";
 import { addServiceRoutes } from "./routes/service-routes.ts";
 import type { Target } from "./target.ts";
+import { rejectUnknownCluster } from "./unknown-cluster.ts";
 
 /** Options for one of the console's clusters and its associated services. */
 export interface ClusterOptions {
@@ -69,6 +70,7 @@ export class ClusterPages {
     const { app, feed, scratch } = this;
     app.use(guard(options.guard));
     app.post("*", recognizeRepeats(target));
+    app.use(async (context, next) => (await rejectUnknownCluster(context, clusters)) ?? next());
     before(app);
     app.get("/api/events", (context) => eventStream(context, feed));
     const cluster = {

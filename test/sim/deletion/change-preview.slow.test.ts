@@ -9,7 +9,16 @@ import { produceRecords } from "../../../src/embedded/records.ts";
 import type { StoryCluster } from "../story/cluster.ts";
 import { TIERED, tieredCluster, untilOffloaded } from "../story/tiers.ts";
 import { ALL_BROKERS } from "../story/topics.ts";
-import { ALL_OFFSETS, created, filled, HOUR_MS, logStarts, readOffsets, retentionCluster, writeAged } from "./aged-topic.ts";
+import {
+  ALL_OFFSETS,
+  created,
+  filled,
+  HOUR_MS,
+  logStarts,
+  readOffsets,
+  retentionCluster,
+  writeAged,
+} from "./aged-topic.ts";
 
 const NOTHING = "This deletes no records now.";
 

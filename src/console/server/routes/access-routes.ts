@@ -1,8 +1,15 @@
 import type { Hono } from "hono";
 import { type Acl, createAcl, deleteAcls, describeAcls, EVERY_ACL, formatAcl } from "../../../admin/access/acls.ts";
 import { ineffectiveAclNotes } from "../../../admin/access/configured-access.ts";
+import { principalMistake, resourceMistake, spaceMistake } from "../../../admin/access/mistakes.ts";
 import { alterQuotas, describeQuotas } from "../../../admin/access/quotas.ts";
-import { deleteUser, describeUsers, replacePassword } from "../../../admin/access/users.ts";
+import {
+  deleteUser,
+  deletionObstacles,
+  describeUsers,
+  replacePassword,
+  userExists,
+} from "../../../admin/access/users.ts";
 import type { QuotaChange, QuotaClient } from "../../../admin/reports.ts";
 import { Failure } from "../../../runtime/failure.ts";
 import { describeAccess } from "../../access.ts";
@@ -13,6 +20,8 @@ const QUOTA_CLIENTS: readonly unknown[] = ["user", "client-id", "ip"];
 
 /** Adds the routes for users, access control lists and quotas. */
 export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): void {
+  // In a team, each person's target has the console's own as its guide.
+  const ownUser = (target.guide ?? target).runtime.sasl?.user;
   app.get("/api/acls", async (context) => context.json(await target.ask((admin) => describeAcls(admin, EVERY_ACL))));
   for (const resourceType of ["topic", "group"]) {
     app.get(`/api/${resourceType}s/:name/access`, async (context) => {
@@ -24,6 +33,8 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
   }
   app.post("/api/acls", async (context) => {
     const acl = parseAcl(await context.req.json());
+    rejectMistake("principal", principalMistake(acl.principal ?? ""));
+    rejectMistake("resourceName", resourceMistake(acl));
     await target.ask((admin) => createAcl(admin, acl));
     audit(feed, `created an ACL: ${formatAcl(acl)}`);
     const [note] = await target.ask((admin) => ineffectiveAclNotes(admin, [acl.principal]));
@@ -37,7 +48,7 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
   });
   app.get("/api/users", async (context) => context.json(await target.ask(describeUsers)));
   app.post("/api/users", async (context) => {
-    const { name, password, mechanism } = await context.req.json<Record<string, unknown>>();
+    const { name, password, mechanism, replace } = await context.req.json<Record<string, unknown>>();
     if (typeof name !== "string" || name === "") throw new FieldFailure("name", "Enter a name.");
     if (typeof password !== "string" || password === "") throw new FieldFailure("password", "Enter a password.");
     if (mechanism !== "SCRAM-SHA-512" && mechanism !== "SCRAM-SHA-256")
@@ -45,6 +56,11 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
         "mechanism",
         `The mechanism must be SCRAM-SHA-512 or SCRAM-SHA-256, not ${JSON.stringify(mechanism)}.`,
       );
+    rejectMistake("name", spaceMistake("user name", name));
+    if (name === ownUser)
+      throw new FieldFailure("name", `This console logs in as ${name}, and would lock itself out with a new password.`);
+    if (replace !== true && (await target.ask((admin) => userExists(admin, name))) !== false)
+      throw new FieldFailure("name", `User ${name} exists. To replace its password, confirm that.`);
     const notes = await target.ask((admin) => replacePassword(admin, name, password, mechanism));
     audit(feed, `set the password of user ${name}`);
     return context.json({ name, note: notes.join(" ") || undefined });
@@ -53,6 +69,8 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
     const name = context.req.param("name");
     const { typed } = await context.req.json<{ typed: string }>();
     requireTypedName(typed, name, "user");
+    const obstacles = await target.ask((admin) => deletionObstacles(admin, name, ownUser));
+    if (obstacles.length > 0) throw new Failure(obstacles.join(" "), "Nothing was changed.");
     await target.ask((admin) => deleteUser(admin, name));
     audit(feed, `deleted user ${name}`);
     return context.json({ deleted: name });
@@ -73,6 +91,10 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
     }
     return context.json(Array.isArray(limits) ? { limits: changes } : changes[0]);
   });
+}
+
+function rejectMistake(field: string, mistake: string | null): void {
+  if (mistake !== null) throw new FieldFailure(field, mistake);
 }
 
 /** Validates a quota limit. If its value is invalid, the error is attributed to `field`. */
@@ -104,7 +126,5 @@ function parseAcl(given: Partial<Record<keyof Acl, unknown>>): Acl {
       throw new Failure(`The ACL has no ${name}.`, "Specify every part.");
     acl[name] = value;
   }
-  if (!/^[^:]+:.+$/.test(acl.principal ?? ""))
-    throw new FieldFailure("principal", "Invalid principal. Use TYPE:NAME, such as User:billing.");
   return acl as unknown as Acl;
 }

@@ -15,7 +15,10 @@ import type { Target } from "../target.ts";
 /** Adds the routes that show the cluster's state and its brokers. */
 export function addBrokerRoutes(app: Hono, cluster: ServedCluster, known: LastKnown): void {
   const { target, feed, history } = cluster;
-  const fetchStatus = known.follow((admin) => clusterStatus(admin, stoppedBrokers(target), target.local?.losses), "status");
+  const fetchStatus = known.follow(
+    (admin) => clusterStatus(admin, stoppedBrokers(target), target.local?.losses),
+    "status",
+  );
   app.get("/api/status", async (context) => {
     let status: Status["status"] = null;
     let problem = "";

@@ -60,6 +60,9 @@ export function addMessageRoutes(
       const { start, end } = offsets;
       const records = recordLimit(limit, whole === "1");
       let offset = start;
+      const before = /^before:\d+\.(\d+)$/.exec(from)?.[1];
+      const edge =
+        from === "newest" ? end : before === undefined ? null : Math.min(Math.max(Number(before), start), end);
       if (from.startsWith("time:")) offset = await offsetAt(admin, topic, partition, Number(from.slice(5)));
       else if (/^\d+$/.test(from)) offset = Number(from);
       if (offset > end && admin.incomplete.length > 0)
@@ -82,7 +85,9 @@ export function addMessageRoutes(
           registry,
           readers,
         );
-      return { ...(await (from === "newest" ? fetchNewestSlice(offsets, records, read) : read(offset))), topicId };
+      if (edge === null) return { ...(await read(offset)), topicId };
+      const newest = await fetchNewestSlice({ start, end: edge }, records, read);
+      return { ...newest, next: edge < end ? Math.min(newest.next, edge) : newest.next, topicId };
     });
     return context.json(keepMatches(slice, contains));
   });

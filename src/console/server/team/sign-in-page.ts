@@ -1,6 +1,6 @@
 import type { Context } from "hono";
 import { html } from "hono/html";
-import { sendPage } from "../built-files.ts";
+import { sendStaticPage } from "../built-files.ts";
 import { contentSecurityPolicy, SIGN_IN_PATH } from "../guard.ts";
 import { prefixOf } from "./paths.ts";
 
@@ -15,21 +15,23 @@ export interface SignInPage {
   readonly problem?: string;
 }
 
-/** Sends a page with the console's styles, and without its scripts. */
 export function sendSignInPage(context: Context, page: SignInPage): Promise<Response> {
   // With `no-referrer`, browsers would not name the origin of the form.
   context.header("Referrer-Policy", "same-origin");
-  const edit = (shell: string): string =>
-    shell
-      .replace(/<script.*?<\/script>|<link rel="modulepreload".*?>/gs, "")
-      .replace(/<title>.*?<\/title>/, "<title>Sign in · Holdfast</title>")
-      .replace(/<header.*<\/main>/s, () => content(page));
-  return sendPage(context, edit, (shell) =>
+  return sendStaticPage(context, "Sign in", content(page), (shell) =>
     contentSecurityPolicy(shell).replace("form-action 'none'", "form-action 'self'"),
   );
 }
 
-function content({ cluster, clusters, next, hasForm, hasIssuer, username = "", problem }: SignInPage): string {
+function content({
+  cluster,
+  clusters,
+  next,
+  hasForm,
+  hasIssuer,
+  username = "",
+  problem,
+}: SignInPage): ReturnType<typeof html> {
   const [path, query] = [prefixOf(cluster) + SIGN_IN_PATH, `?next=${encodeURIComponent(next)}`];
   const others = clusters
     .filter((name) => name !== cluster)
@@ -41,12 +43,10 @@ function content({ cluster, clusters, next, hasForm, hasIssuer, username = "", p
       required ${username ? "autofocus" : ""}></label>
     <button type="submit" class="primary">Sign in</button>
   </form>`;
-  return String(html`<main class="sign-in"><section class="card">
-    <p class="brand"><span class="brand-mark" aria-hidden="true"><i></i><i></i><i></i></span>Holdfast</p>
+  return html`
     <h1>Sign in${cluster && ` to ${cluster}`}</h1>
     ${problem && html`<p class="note is-amber" role="alert">${problem}</p>`}
     ${hasIssuer && html`<a class="button" href="${path}/sso${query}">Continue with single sign-on</a>`}
     ${hasForm && html`<p class="muted">${hasIssuer ? "Or use" : "Use"} your login to the brokers.</p>${form}`}
-    ${others.length > 0 && html`<p class="muted">Other clusters:${others}</p>`}
-  </section></main>`);
+    ${others.length > 0 && html`<p class="muted">Other clusters:${others}</p>`}`;
 }

@@ -11,6 +11,7 @@ import type { ClusterTarget } from "../cluster-pages.ts";
 import { ConsoleFeed } from "../feed/feed.ts";
 import { type GuardOptions, guard, hasPageKey, SIGN_IN_PATH } from "../guard.ts";
 import { HistoryRecorder } from "../history-recorder.ts";
+import { rejectUnknownCluster } from "../unknown-cluster.ts";
 import { LoginThrottle } from "./login-throttle.ts";
 import { type Login, passwordLogin, signedOut } from "./logins.ts";
 import { clusterNameOf, pageAfterSignIn, pathWithinCluster, prefixOf } from "./paths.ts";
@@ -60,9 +61,7 @@ export class TeamConsole {
       this.sessions.set(each.name, new Sessions({ ...each, feed, recorder, clusters }, options));
     }
     const { app } = this;
-    app.use(guard(address), async (context, next) =>
-      this.sessions.has(this.destinationOf(context).cluster) ? next() : context.text("Unknown cluster.\n", 404),
-    );
+    app.use(guard(address), async (context, next) => (await rejectUnknownCluster(context, clusters)) ?? next());
     app.get(SIGN_IN_PATH, (context) => this.showSignIn(context));
     if (options.takesPasswords)
       app.post(SIGN_IN_PATH, bodyLimit({ maxSize: MAX_FORM_BYTES }), (context) => this.checkPassword(context));

@@ -1,5 +1,6 @@
 import { useState } from "react";
 import { type AclPreset, presetGrants } from "../../../admin/access/acl-presets";
+import { resourceMistake } from "../../../admin/access/mistakes";
 import type { Acl } from "../../shapes";
 import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
@@ -45,11 +46,13 @@ export function CreateAclDialog({ initial = {}, onClose }: CreateAclDialogProps)
   const resourceName = resourceType === "cluster" ? "kafka-cluster" : name;
   const acl = { principal, permission, operation, resourceType, resourceName, patternType, host: "*" };
   const grants = preset === null ? [] : presetGrants(preset, names);
+  const entries = preset === null ? [acl] : grants.map((grant) => ({ ...acl, ...grant, permission: "allow" }));
+  // The server would refuse only the faulty entry of a preset, after it has created the earlier ones.
+  const mistakes = [...new Set(entries.flatMap((each) => resourceMistake(each) ?? []))];
   const work = useChange(
     async (send) => {
       let created: { readonly note?: string } = {};
-      for (const each of preset === null ? [acl] : grants.map((grant) => ({ ...acl, ...grant, permission: "allow" })))
-        created = await send("/api/acls", each);
+      for (const each of entries) created = await send("/api/acls", each);
       return created;
     },
     ({ note }) => {
@@ -86,7 +89,10 @@ export function CreateAclDialog({ initial = {}, onClose }: CreateAclDialogProps)
     <DialogForm
       title="Create an entry"
       action="Create"
-      isIncomplete={preset === null ? resourceName === "" : !names.topic || (preset === "consumer" && !names.group)}
+      isIncomplete={
+        mistakes.length > 0 ||
+        (preset === null ? resourceName === "" : !names.topic || (preset === "consumer" && !names.group))
+      }
       fields={["principal"]}
       work={work}
       onClose={onClose}
@@ -140,6 +146,11 @@ export function CreateAclDialog({ initial = {}, onClose }: CreateAclDialogProps)
           <Equivalent words={["acl", "create", `--${preset}`, ...presetOptions(grants, acl)]} />
         </>
       )}
+      {mistakes.map((mistake) => (
+        <p key={mistake} className="note is-amber" role="alert">
+          {mistake}
+        </p>
+      ))}
     </DialogForm>
   );
 }

@@ -58,7 +58,7 @@ export function usePageOfRecords(
   const records = useMemo(() => (isReversed ? data?.records.toReversed() : data?.records) ?? NONE, [data, isReversed]);
   const state = { records, isPending, error, isReloading: query.isPlaceholderData };
   if (data === undefined) return { ...state, loaded: null, older: null, newer: null, problems: [], merged: undefined };
-  return { ...state, ...("held" in data ? describeMerged(data) : describeSlice(data, from)) };
+  return { ...state, ...("held" in data ? describeMerged(data) : describeSlice(data, Number(partition), from)) };
 }
 
 type Description = Pick<RecordPage, "loaded" | "older" | "newer" | "problems" | "merged">;
@@ -76,11 +76,18 @@ function describeMerged(slice: MergedSlice): Description {
 
 function describeSlice(
   { records, start, next, highWatermark, batchError, problems = [] }: Slice,
+  partition: number,
   from: string,
 ): Description {
   const first = records[0]?.offset ?? next;
   const hasOlder = first > start && from !== "oldest";
   const hasNewer = next < highWatermark;
+  // The neighbouring pages keep this page's order.
+  const before = (end: number): string =>
+    end >= highWatermark ? "newest" : formatMergedFrom("before", [[partition, end]]);
+  const [older, newer] = isNewestFirst(from)
+    ? [before(first), before(next + RECORDS_PER_PAGE)]
+    : [String(Math.max(start, first - RECORDS_PER_PAGE)), String(next)];
   return {
     loaded: {
       records: records.length,
@@ -89,8 +96,8 @@ function describeSlice(
       hasNewer,
       isPartial: batchError !== null || problems.length > 0,
     },
-    older: hasOlder ? String(Math.max(start, first - RECORDS_PER_PAGE)) : null,
-    newer: hasNewer ? String(next) : null,
+    older: hasOlder ? older : null,
+    newer: hasNewer ? newer : null,
     problems: batchError === null ? problems : [...problems, `A batch cannot be read: ${batchError}`],
     merged: undefined,
   };

@@ -190,7 +190,7 @@ export function FromFields({ value, isAll, error, onChange }: FromProps) {
           <option value="oldest">oldest</option>
           <option value="offset">an offset</option>
           <option value="time">a time</option>
-          {isAll && mode === value && isPositioned(value) ? (
+          {mode === value && isPositioned(value) ? (
             <option value={value}>{value.startsWith("before:") ? "older page" : "newer page"}</option>
           ) : null}
         </select>

@@ -1,8 +1,7 @@
 import type { ReactNode } from "react";
-import { type Ability, clientAbilities } from "../../../admin/health/abilities";
 import { describeIncident, findIncidents, type Incident } from "../../../admin/health/incidents";
 import { mergeBrokers, OUTAGES } from "../../../admin/health/summary";
-import { isOutage } from "../../outage";
+import { abilitiesOf, areAllStopped, isOutage } from "../../outage";
 import type { HealthFinding, Process, Status } from "../../shapes";
 import { useChange } from "../ui/change";
 import { ErrorNote, withCode } from "../ui/parts";
@@ -16,8 +15,7 @@ export interface Trouble {
   readonly next: ReactNode;
 }
 
-const MARKS = { yes: "✓", partly: "!", no: "✕" } as const;
-const NOTHING_WORKS: readonly Ability[] = [{ works: "no", text: "From here, clients can neither read nor write." }];
+const MARKS = { yes: "✓", partly: "!", no: "✕", unknown: "?" } as const;
 
 /** Returns what is wrong with the cluster, the gravest first. */
 export function findTroubles(report: Status): Trouble[] {
@@ -26,7 +24,7 @@ export function findTroubles(report: Status): Trouble[] {
 }
 
 function silence({ problem, processes }: Status): Trouble {
-  const areStopped = processes.length > 0 && processes.every(({ state }) => state !== "running");
+  const areStopped = areAllStopped({ processes });
   return {
     id: "silence",
     headline: areStopped ? "All brokers are down" : "No broker responds",
@@ -82,7 +80,7 @@ export function Situation({ report, troubles }: { report: Status; troubles: read
         ))}
       </Answer>
       <Answer question="What clients can do">
-        {(status === null ? NOTHING_WORKS : clientAbilities(status)).map(({ works, text }) => (
+        {abilitiesOf(report).map(({ works, text }) => (
           <li key={text} data-works={works}>
             <b aria-hidden="true">{MARKS[works]}</b>
             <span>{withCode(text)}</span>

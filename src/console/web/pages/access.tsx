@@ -111,7 +111,7 @@ export function Page() {
       </section>
       <Quotas readOnly={readOnly} />
       {open === "acl" ? <CreateAclDialog onClose={close} /> : null}
-      {open === "user" ? <CreateUserDialog onClose={close} /> : null}
+      {open === "user" ? <CreateUserDialog users={users.data ?? []} onClose={close} /> : null}
       {open !== null && typeof open === "object" && "operation" in open ? (
         <DeleteAclDialog acl={open} all={acls.data ?? []} onClose={close} />
       ) : null}
@@ -149,16 +149,21 @@ function DeleteAclDialog({ acl, all, onClose }: { acl: Acl; all: readonly Acl[];
   );
 }
 
-function CreateUserDialog({ onClose }: { onClose(): void }) {
+function CreateUserDialog({ users, onClose }: { users: readonly User[]; onClose(): void }) {
   const [name, setName] = useState("");
+  /** The user whose password may be replaced. */
+  const [confirmed, setConfirmed] = useState<string | null>(null);
+  const replace = confirmed === name;
   const [password, setPassword] = useState("");
   const [mechanism, setMechanism] = useState("SCRAM-SHA-512");
   const work = useChange(
-    (send) => send<{ readonly note?: string }>("/api/users", { name, password, mechanism }),
+    (send) => send<{ readonly note?: string }>("/api/users", { name, password, mechanism, replace }),
     ({ note }) => {
       if (note === undefined) onClose();
     },
   );
+  // The list is refreshed while a new user is being saved.
+  const exists = users.some(({ user }) => user === name) && (replace || !work.isPending);
   if (work.data?.note !== undefined)
     return (
       <Dialog title="Saved, but another password remains" onClose={onClose}>
@@ -169,7 +174,8 @@ function CreateUserDialog({ onClose }: { onClose(): void }) {
     <DialogForm
       title="Create a user, or change a password"
       action="Save"
-      isIncomplete={name === "" || password === ""}
+      isDanger={exists}
+      isIncomplete={name === "" || password === "" || (exists && !replace)}
       work={work}
       onClose={onClose}
     >
@@ -193,6 +199,16 @@ function CreateUserDialog({ onClose }: { onClose(): void }) {
           <option>SCRAM-SHA-256</option>
         </select>
       </label>
+      {exists ? (
+        <label className="check">
+          <input
+            type="checkbox"
+            checked={replace}
+            onChange={(event) => setConfirmed(event.target.checked ? name : null)}
+          />
+          User {name} exists. Replace its password, so that the current one stops working
+        </label>
+      ) : null}
       {name === "" ? null : (
         <Equivalent words={["user", "create", name, "--mechanism", mechanism, "--password-stdin"]} />
       )}

@@ -59,7 +59,7 @@ export function Page() {
         </div>
       </header>
       <ErrorNote error={status.error} />
-      {troubles.length === 0 ? null : <Situation report={status.data} troubles={troubles} />}
+      {troubles.length === 0 || status.isError ? null : <Situation report={status.data} troubles={troubles} />}
       <IncidentTable found={applications} />
       {lastKnown === undefined ? null : (
         <p className="note is-amber">

@@ -33,8 +33,9 @@ interface EntryCardProps {
 
 /** Shows what was destroyed, by whom and when, and until when it can be restored. */
 export function EntryCard({ entry, readOnly, onRestore, onPurge }: EntryCardProps) {
-  const { topic, cause, by, timeMs, untilMs, offsets, bytes, restoringAs, progress } = entry;
+  const { topic, cause, by, timeMs, untilMs, offsets, bytes, restoringAs, restoredAs, progress } = entry;
   const label = `${topic}, ${CAUSES[cause]} at ${formatTime(timeMs)}`;
+  const isRestored = restoredAs !== null && restoringAs === null;
   const facts = {
     By: by || "unknown",
     When: formatTime(timeMs),
@@ -49,9 +50,10 @@ export function EntryCard({ entry, readOnly, onRestore, onPurge }: EntryCardProp
           {topic} <span className="badge">{CAUSES[cause]}</span>
         </h2>
         <span className="buttons">
-          <button type="button" className="primary" disabled={readOnly} onClick={onRestore}>
+          <button type="button" className={isRestored ? undefined : "primary"} disabled={readOnly} onClick={onRestore}>
             {restoringAs === null ? "Restore" : "Continue"}
-            <span className="visually-hidden"> {topic}</span> …
+            <span className="visually-hidden"> {topic}</span>
+            {isRestored ? " again" : ""} …
           </button>
           <button type="button" className="danger" disabled={readOnly} onClick={onPurge}>
             Purge<span className="visually-hidden"> {topic}</span> …
@@ -66,6 +68,15 @@ export function EntryCard({ entry, readOnly, onRestore, onPurge }: EntryCardProp
           </div>
         ))}
       </dl>
+      {restoredAs === null ? null : (
+        <p className="good">
+          ✓ Restored as{" "}
+          <Link to="/topics" search={{ topic: restoredAs }}>
+            {restoredAs}
+          </Link>
+          . This copy stays until it expires or is purged.
+        </p>
+      )}
       {restoringAs === null ? null : (
         <p className="note is-amber">
           {restoringAs} is closed to clients until its restore has finished. {progress && progressText(progress)}

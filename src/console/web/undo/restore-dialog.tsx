@@ -14,10 +14,13 @@ interface RestoreDialogProps {
 }
 
 export function RestoreDialog({ entry, progress, onRestored, onClose }: RestoreDialogProps) {
-  const { id, topic, cause, isComplete, restoringAs } = entry;
+  const { id, topic, cause, isComplete, restoringAs, restoredAs } = entry;
   const isDeleted = cause === "delete-topic";
-  const isRecreated = isDeleted && entry.isNameTaken && restoringAs === null;
-  const [otherName, setOtherName] = useState(isRecreated ? `${topic}-old` : entry.defaultName);
+  const isNameTaken = isDeleted && entry.isNameTaken && restoringAs === null;
+  // A topic that this entry has brought back is no intruder, and may have newer records by now.
+  const isRecreated = isNameTaken && restoredAs !== topic;
+  const freeName = isNameTaken ? `${topic}-old` : entry.defaultName;
+  const [otherName, setOtherName] = useState(freeName === restoredAs ? `${freeName}-2` : freeName);
   const [replace, setReplace] = useState(false);
   const [typed, setTyped] = useState("");
   const [acceptLoss, setAcceptLoss] = useState(false);
@@ -42,6 +45,9 @@ export function RestoreDialog({ entry, progress, onRestored, onClose }: RestoreD
           ? "The topic comes back with its configs, its records at their old offsets, and its groups' committed offsets."
           : `The records come back as a new topic, at their old offsets and without a retention limit. ${topic} does not change.`}
       </p>
+      {restoredAs === null ? null : (
+        <p className="note">This has been restored as {restoredAs} already. Another name gets a second copy.</p>
+      )}
       {isRecreated ? (
         <fieldset className="checks">
           <legend>A topic named {topic} exists again</legend>

@@ -27,7 +27,11 @@ const NOTED = /"noted":\{/;
 const CASES: Readonly<Record<string, Case>> = {
   includeClients: { order: true, rights: [["describe"]], answer: /"connections"/ },
   includeRetention: { order: true, rights: [["describe"]], answer: /"isHeld"/ },
-  retainedWith: { order: { topics: [{ topic: "orders" }] }, rights: [["describe", "orders"]], answer: /"retainedOffset"/ },
+  retainedWith: {
+    order: { topics: [{ topic: "orders" }] },
+    rights: [["describe", "orders"]],
+    answer: /"retainedOffset"/,
+  },
   includeAccess: { order: true, rights: [["describe"]], answer: /"superUsers"/ },
   newReaderOf: {
     order: { source: "orders", copy: "copy" },

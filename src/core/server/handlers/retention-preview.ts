@@ -44,18 +44,20 @@ export function respondWithRetention({ request, scope }: BrokerCall<"includeRete
 /** Responds with what this broker would delete as a leader if topics had other limits. It deletes nothing. */
 export function respondWithRetained({ request, order, scope }: BrokerCall<"retainedWith">): void {
   const byTopic = new Map(order.topics.map((each) => [each.topic, each]));
-  const retained = scope.replicas.partitions().flatMap(({ topic, index: partition, log, isLeader, epochStartOffset }) => {
-    const limits = byTopic.get(topic);
-    if (limits === undefined || !isLeader || log === null || log.failure !== null) return [];
-    // A new leader's high watermark, which limits retention, is about to rise.
-    if (epochStartOffset > log.highWatermark) return [];
-    let retainedOffset = UNKNOWN;
-    log.guard(() => {
-      retainedOffset = firstRetainedOffset(log, limits);
+  const retained = scope.replicas
+    .partitions()
+    .flatMap(({ topic, index: partition, log, isLeader, epochStartOffset }) => {
+      const limits = byTopic.get(topic);
+      if (limits === undefined || !isLeader || log === null || log.failure !== null) return [];
+      // A new leader's high watermark, which limits retention, is about to rise.
+      if (epochStartOffset > log.highWatermark) return [];
+      let retainedOffset = UNKNOWN;
+      log.guard(() => {
+        retainedOffset = firstRetainedOffset(log, limits);
+      });
+      const isPaused = log.context.retention.limitsOf(log) === null;
+      return retainedOffset === UNKNOWN ? [] : { topic, partition, retainedOffset, isPaused };
     });
-    const isPaused = log.context.retention.limitsOf(log) === null;
-    return retainedOffset === UNKNOWN ? [] : { topic, partition, retainedOffset, isPaused };
-  });
   request.respond({ retained });
 }
 
