@@ -120,6 +120,12 @@ export const SUITES = [
       search("full-inputs", "test/sim/inputs/seeds.", { HOLDFAST_INPUT_SEED: seed, HOLDFAST_INPUT_REQUESTS: 50_000 }),
       search("full-damage", "test/sim/damage-matrix.", { HOLDFAST_DAMAGE_SAMPLE: `100:${seed}` }),
       search("full-combinations", "test/embedded/combinations.slow.", { HOLDFAST_COMBINATIONS: `${seed}-${seed + 4}` }),
+      {
+        ...search("full-walks", "test/browser/walk/seeds.", {
+          HOLDFAST_WALKS: `console:${seed}-${seed + 9},course:${seed}-${seed + 4}`,
+        }),
+        needs: ["chromium"],
+      },
     ]),
   ]),
 ];
