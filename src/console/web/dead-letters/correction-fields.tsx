@@ -1,7 +1,7 @@
-import { CONTROLS } from "../../dead-letter-controls";
 import type { ResendRequest } from "../../dead-letter-shapes";
 import { isBinary } from "../messages/field-text";
 import { useStatus } from "../ui/status";
+import { CONTROLS } from "./controls";
 import type { Letter } from "./letter-details";
 
 export type Correction = Pick<ResendRequest, "value" | "subject" | "raw">;

@@ -8,13 +8,13 @@ import {
   placeText,
   STATE_NAMES,
 } from "../../../admin/dead-letters/reports";
-import { CONTROLS, withControls } from "../../dead-letter-controls";
 import type { LetterSelection, ShownLetter } from "../../dead-letter-shapes";
 import { Problems } from "../messages/all-partitions";
 import { previewText } from "../messages/field-text";
 import { count, counted, Dialog, Empty, ErrorNote, Loading } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { formatTime } from "../ui/time";
+import { CONTROLS, withControls } from "./controls";
 import { LetterDetails } from "./letter-details";
 import { listLetters } from "./requests";
 import { SendLettersDialog } from "./send-dialog";

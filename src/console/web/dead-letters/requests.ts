@@ -1,7 +1,7 @@
 import { addReport, emptyReport, type ResendReport } from "../../../admin/dead-letters/reports";
-import { withControls } from "../../dead-letter-controls";
 import type { LetterList, LetterSelection, OffsetRanges, ResendRequest, ResendStep } from "../../dead-letter-shapes";
 import { ApiError, ask } from "../ui/api";
+import { withControls } from "./controls";
 
 export function listLetters(selection: LetterSelection): Promise<LetterList> {
   const query = new URLSearchParams({ selection: JSON.stringify(selection) });

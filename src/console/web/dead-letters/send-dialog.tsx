@@ -8,19 +8,19 @@ import {
   type ResendReport,
   reportLines,
 } from "../../../admin/dead-letters/reports";
-import { CONTROLS, withControls } from "../../dead-letter-controls";
 import type { LetterSelection } from "../../dead-letter-shapes";
 import type { Topic } from "../../shapes";
+import { isRepeatedInput } from "../changes/repeated-input";
 import { TopicField } from "../messages/topic-field";
 import { ask } from "../ui/api";
 import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, DialogForm, ErrorNote, Loading, withCode } from "../ui/parts";
-import { isRepeatedInput } from "../ui/repeated-input";
-import { useSettled } from "../ui/settled";
+import { CONTROLS, withControls } from "./controls";
 import { type Correction, CorrectionFields } from "./correction-fields";
 import { type Letter, LetterDetails } from "./letter-details";
 import { listLetters, resendInSteps, resendWords } from "./requests";
+import { useSettled } from "./settled";
 
 interface SendDialogProps {
   readonly selection: LetterSelection;

@@ -1,8 +1,8 @@
 import type { QueryClient } from "@tanstack/react-query";
 import { useContext, useEffect, useState } from "react";
-import { ChangeRequests, pause, type Send } from "./change-requests";
+import { ChangeRequests, pause, type Send } from "../changes/change-requests";
+import { isRepeatedInput } from "../changes/repeated-input";
 import { QueryClientContext } from "./query-client";
-import { isRepeatedInput } from "./repeated-input";
 
 interface ChangeState<Result> {
   readonly isPending: boolean;

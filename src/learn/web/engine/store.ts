@@ -1,7 +1,7 @@
 import type { ConsoleEvent, StoryBase } from "../../../console/event";
+import type { Send } from "../../../console/web/changes/change-requests";
 import { ask, command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
-import type { Send } from "../../../console/web/ui/change-requests";
 import type { ChapterRun } from "../../chapters/chapter";
 import { CUT_AND_SEND_PATH } from "../../chapters/moves";
 import { sceneEndAfter, slowdownFactor } from "../../story/pace";

@@ -1,5 +1,5 @@
 import type { MouseEvent } from "react";
-import { isRepeatedInput } from "../../../console/web/ui/repeated-input";
+import { isRepeatedInput } from "../../../console/web/changes/repeated-input";
 
 /**
  * Drops the second click of a double click, and those of a held key, before they reach a control of the course. Its

@@ -1,5 +1,5 @@
 import { OUTCOME_UNKNOWN } from "../../attempts";
-import { ApiError, command, NO_CONSOLE } from "./api";
+import { ApiError, command, NO_CONSOLE } from "../ui/api";
 
 /** Sends one request of a change, and returns its response. */
 export type Send = <T>(path: string, body: unknown) => Promise<T>;

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
-import { lateFailureListeners } from "./change";
-import { ErrorNote } from "./parts";
+import { lateFailureListeners } from "../ui/change";
+import { ErrorNote } from "../ui/parts";
 
 /** Shows why a change failed after the user had closed its dialog or left its page. */
 export function LateFailure() {
