@@ -43,8 +43,9 @@ export function startMain(
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
   input: string | Uint8Array = "",
+  main = MAIN,
 ): Running {
-  const child = spawn(process.execPath, [MAIN, ...args], {
+  const child = spawn(process.execPath, [main, ...args], {
     env: { ...process.env, NO_COLOR: "1", ...NO_NAMED_CLUSTERS, ...env },
     stdio: "pipe",
   });
