@@ -200,9 +200,10 @@
       return log;
     },
 
-    /** Clicks `count` times on what is at the place of a control. Returns false if the control is covered. */
+    /** Clicks `count` times on what is at the place of a control. Returns false if it is covered or gone. */
     async click(index, count) {
       const control = controls[index];
+      if (control === undefined) return false;
       const target = control.matches("[type=radio], [type=checkbox]") ? (control.labels[0] ?? control) : control;
       target.scrollIntoView({ block: "center", inline: "center", behavior: "instant" });
       const [box] = target.getClientRects();
@@ -229,6 +230,7 @@
 
     fill(index, value) {
       const control = controls[index];
+      if (control === undefined) return;
       // React notices only a value that was set through the prototype.
       Reflect.set(Object.getPrototypeOf(control), "value", value, control);
       control.dispatchEvent(new Event(control.matches("select") ? "change" : "input", { bubbles: true }));

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Browser, Page, Request } from "playwright-core";
 import { pause } from "../../../src/admin/readiness.ts";
-import { HANG_MS, saveScreenshot, watchPage } from "../pages.ts";
+import { saveScreenshot, watchPage } from "../pages.ts";
 import type { Control, StepLog, Trouble, View } from "./view.ts";
 
 const PROBE = readFileSync(new URL("probe.js", import.meta.url), "utf8");
@@ -70,11 +70,13 @@ export class Tab {
     const { patienceMs, selectors, holdsTimers } = this.options;
     const deadline = Date.now() + patienceMs;
     for (let isFirst = true; ; isFirst = false) {
-      const [isIdle, view, { requests, presses }] = await this.call<[boolean, View, StepLog]>(`[
+      const result = await this.call<[boolean, View, StepLog]>(`[
         await walkProbe.settle(${patienceMs}, ${polls && isFirst}),
         walkProbe.look(${JSON.stringify(selectors)}),
         walkProbe.takeLog(),
       ]`);
+      if (result === null) continue;
+      const [isIdle, view, { requests, presses }] = result;
       this.log.requests.push(...requests);
       this.log.presses.push(...presses);
       if (isIdle && this.loadingScripts.size === 0) return view;
@@ -92,17 +94,17 @@ export class Tab {
   }
 
   /** Clicks a control. Returns false if it is covered or gone. */
-  click({ index }: Control, count: number): Promise<boolean> {
-    return this.call(`walkProbe.click(${index}, ${count})`);
+  async click({ index }: Control, count: number): Promise<boolean> {
+    return (await this.call(`walkProbe.click(${index}, ${count})`)) !== false;
   }
 
-  fill({ index }: Control, value: string): Promise<void> {
-    return this.call(`walkProbe.fill(${index}, ${JSON.stringify(value)})`);
+  async fill({ index }: Control, value: string): Promise<void> {
+    await this.call(`walkProbe.fill(${index}, ${JSON.stringify(value)})`);
   }
 
   /** Starts a trouble, or ends it and delivers the delayed responses. */
-  setTrouble(trouble: Trouble | null): Promise<void> {
-    return this.call(`walkProbe.setTrouble(${JSON.stringify(trouble)})`);
+  async setTrouble(trouble: Trouble | null): Promise<void> {
+    await this.call(`walkProbe.setTrouble(${JSON.stringify(trouble)})`);
   }
 
   /** Loads a path as a new document, or reloads the page. */
@@ -112,13 +114,13 @@ export class Tab {
   }
 
   /** Shows a path without leaving the document, as a link does. */
-  show(path: string): Promise<void> {
-    return this.call(`history.pushState({ ...history.state }, "", ${JSON.stringify(path)})`);
+  async show(path: string): Promise<void> {
+    await this.call(`history.pushState({ ...history.state }, "", ${JSON.stringify(path)})`);
   }
 
   /** Goes back or forward by up to `by` entries of the history, but stays in the document. */
-  travel(by: number): Promise<void> {
-    return this.call(`{
+  async travel(by: number): Promise<void> {
+    await this.call(`{
       const { index, key } = navigation.currentEntry;
       const passed = navigation.entries().filter((each) => each.sameDocument && (each.index - index) * ${by} > 0);
       const target = (${by} < 0 ? passed.slice(${by})[0] : passed.slice(0, ${by}).at(-1))?.key ?? key;
@@ -126,19 +128,18 @@ export class Tab {
     }`);
   }
 
-  /** Runs the body of an async function in the page. JSON is much cheaper than Playwright's own format. */
-  private async call<T>(body: string): Promise<T> {
-    const deadline = Date.now() + HANG_MS;
-    for (;;) {
-      try {
-        return JSON.parse(
-          await this.page.evaluate(`(async () => ${body})().then((each) => JSON.stringify(each ?? null))`),
-        );
-      } catch (error) {
-        // A plain link has loaded another document.
-        if (!String(error).includes("Execution context was destroyed") || Date.now() > deadline) throw error;
-        await this.page.waitForLoadState();
-      }
+  /**
+   * Runs the body of an async function in the page. Returns null if the page has meanwhile loaded another document. JSON
+   * is much cheaper than Playwright's own format.
+   */
+  private async call<T>(body: string): Promise<T | null> {
+    try {
+      const script = `(async () => ${body})().then((each) => JSON.stringify(each ?? null))`;
+      return JSON.parse(await this.page.evaluate(script));
+    } catch (error) {
+      if (!String(error).includes("Execution context was destroyed")) throw error;
+      await this.page.waitForLoadState();
+      return null;
     }
   }
 }
