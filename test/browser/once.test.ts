@@ -89,6 +89,15 @@ test("Send writes one record for a quick or slow double click, and for a held ke
   assert.deepEqual(await valuesOf(topic), ["quick", "slow", "held", "held"]);
 });
 
+test("Send shows an invalid field that was folded away", async () => {
+  const topic = await makeTopic(stage.cluster, "folded:1:1");
+  const page = await stage.visit(`topics?topic=${topic}&tab=messages&produce=1`);
+  await page.getByLabel("Number of records").fill("0");
+  await page.locator("summary", { hasText: "Partition, headers" }).click();
+  await button(page, "Send").click();
+  await expect(page.getByLabel("Number of records")).toBeFocused();
+});
+
 test("a double click shifts a group once", async () => {
   await makeGroup("shifted", 11);
   const page = await previewShift("shifted", 10);

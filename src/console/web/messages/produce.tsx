@@ -154,7 +154,13 @@ function ProduceForm({ isOpen, topic, partition, hasRegistry, onClose }: Produce
         </p>
         <SchemaText title="Key" format={keyFormat} />
         <SchemaText title="Value" format={valueFormat} />
-        <details open>
+        <details
+          open
+          // The browser refuses to send the form, but cannot say why while the invalid field is folded away.
+          onInvalidCapture={({ currentTarget }) => {
+            currentTarget.open = true;
+          }}
+        >
           <summary>Partition, headers, timestamp, compression</summary>
           <div className="field-row">
             <label className="field">
