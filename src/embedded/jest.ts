@@ -3,9 +3,16 @@
  * @packageDocumentation
  */
 import { Holdfast } from "./holdfast.ts";
+import { encloseOtherHooks } from "./lifecycle/jest-hook-order.ts";
 import type { Namespace } from "./namespace.ts";
 import type { ClusterOptions } from "./options.ts";
-import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.ts";
+import {
+  HOOK_TIMEOUT_MS,
+  type NamespaceOptions,
+  openNamespace,
+  sharedBootstrapServers,
+  startSharedCluster,
+} from "./test-setup.ts";
 
 /**
  * Key of the global property through which the global setup passes its stop function to the global
@@ -43,21 +50,17 @@ export interface JestHooks {
   afterAll(run: () => Promise<void>, timeoutMs?: number): void;
 }
 
-const HOOK_TIMEOUT_MS = 60_000;
-
 /**
  * Starts a cluster for the test file. Call this function outside any test. Inside a test, call the
  * returned function to get the cluster.
  */
 export function useHoldfast(options: ClusterOptions = {}, hooks: JestHooks = globalHooks()): () => Holdfast {
-  let cluster: Holdfast | null = null;
-  hooks.beforeAll(async () => {
-    cluster = await Holdfast.start(options);
-  }, HOOK_TIMEOUT_MS);
-  hooks.afterAll(async () => {
-    await cluster?.stop();
-  }, HOOK_TIMEOUT_MS);
-  return () => requireOpened(cluster, "useHoldfast");
+  return useFixture(
+    "useHoldfast",
+    hooks,
+    () => Holdfast.start(options),
+    (cluster) => cluster.stop(),
+  );
 }
 
 /**
@@ -66,20 +69,32 @@ export function useHoldfast(options: ClusterOptions = {}, hooks: JestHooks = glo
  * the namespace. A string argument is shorthand for the `prefix` option.
  */
 export function useNamespace(options?: string | NamespaceOptions, hooks: JestHooks = globalHooks()): () => Namespace {
-  let opened: { namespace: Namespace; close(): Promise<void> } | null = null;
-  hooks.beforeAll(async () => {
-    opened = await openNamespace(sharedBootstrapServers(), options);
-  }, HOOK_TIMEOUT_MS);
-  hooks.afterAll(async () => {
-    await opened?.namespace.reset();
-    await opened?.close();
-  }, HOOK_TIMEOUT_MS);
-  return () => requireOpened(opened?.namespace ?? null, "useNamespace");
+  const open = () => openNamespace(sharedBootstrapServers(), options);
+  const opened = useFixture("useNamespace", hooks, open, ({ close }) => close());
+  return () => opened().namespace;
 }
 
-function requireOpened<T>(value: T | null, name: string): T {
-  if (value === null) throw new Error(`The function returned by ${name} can only be called within tests and hooks.`);
-  return value;
+/** Opens a value before the other hooks of the file or `describe` block, and closes it after them. */
+function useFixture<T>(
+  name: string,
+  hooks: JestHooks,
+  open: () => Promise<T>,
+  close: (value: T) => Promise<void>,
+): () => T {
+  let value: T | null = null;
+  const setUp = async (): Promise<void> => {
+    value = await open();
+  };
+  const tearDown = async (): Promise<void> => {
+    if (value !== null) await close(value);
+  };
+  hooks.beforeAll(setUp, HOOK_TIMEOUT_MS);
+  hooks.afterAll(tearDown, HOOK_TIMEOUT_MS);
+  encloseOtherHooks(setUp, tearDown);
+  return () => {
+    if (value === null) throw new Error(`The function returned by ${name} can only be called within tests and hooks.`);
+    return value;
+  };
 }
 
 function globalHooks(): JestHooks {

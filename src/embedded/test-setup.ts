@@ -6,6 +6,9 @@ import type { Namespace } from "./namespace.ts";
 import { type ClusterOptions, checkOptionNames, isPlainObject } from "./options.ts";
 import { BROKERS_VARIABLE, type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.ts";
 
+/** Time limit of the fixtures' hooks, in ms. */
+export const HOOK_TIMEOUT_MS = 60_000;
+
 /** Options of a namespace on the shared cluster. */
 export interface NamespaceOptions {
   /** First part of the namespace's prefix. Default: "test". */
@@ -66,8 +69,8 @@ export function sharedBootstrapServers(): string {
 }
 
 /**
- * Opens a namespace on a cluster that runs in another process. `close` closes the connections to
- * that cluster.
+ * Opens a namespace on a cluster that runs in another process. `close` resets the namespace, and
+ * closes the connections to that cluster.
  */
 export async function openNamespace(
   bootstrapServers: string,
@@ -78,7 +81,8 @@ export async function openNamespace(
     : { prefix: options as string | undefined };
   const cluster = await Holdfast.connect({ bootstrapServers, commandConfig });
   try {
-    return { namespace: await cluster.namespace(prefix), close: () => cluster.close() };
+    const namespace = await cluster.namespace(prefix);
+    return { namespace, close: () => namespace.reset().finally(() => cluster.close()) };
   } catch (error) {
     await cluster.close();
     throw error;

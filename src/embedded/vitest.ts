@@ -5,7 +5,13 @@
 import { Holdfast } from "./holdfast.ts";
 import type { Namespace } from "./namespace.ts";
 import type { ClusterOptions } from "./options.ts";
-import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.ts";
+import {
+  HOOK_TIMEOUT_MS,
+  type NamespaceOptions,
+  openNamespace,
+  sharedBootstrapServers,
+  startSharedCluster,
+} from "./test-setup.ts";
 
 /**
  * Returns a global setup function that uses `options`. Use it as the default export of a file:
@@ -30,16 +36,10 @@ export type Fixture<T> = (context: object, use: Use<T>) => Promise<void>;
  * }`.
  */
 export function holdfast(options: ClusterOptions = {}): Fixture<Holdfast> {
-  // The empty pattern tells Vitest that this fixture uses no other fixtures.
-  // biome-ignore lint/correctness/noEmptyPattern: vitest demands an object pattern as the first parameter
-  return async ({}, use) => {
+  return fixture(async () => {
     const cluster = await Holdfast.start(options);
-    try {
-      await use(cluster);
-    } finally {
-      await cluster.stop();
-    }
-  };
+    return [cluster, () => cluster.stop()];
+  });
 }
 
 /**
@@ -47,14 +47,37 @@ export function holdfast(options: ClusterOptions = {}): Fixture<Holdfast> {
  * namespace's topics and groups afterwards. A string argument is shorthand for the `prefix` option.
  */
 export function namespace(options?: string | NamespaceOptions): Fixture<Namespace> {
-  // biome-ignore lint/correctness/noEmptyPattern: vitest demands an object pattern as the first parameter
-  return async ({}, use) => {
+  return fixture(async () => {
     const opened = await openNamespace(sharedBootstrapServers(), options);
+    return [opened.namespace, opened.close];
+  });
+}
+
+/** The part of a test's context that the fixtures use. A fixture of a file or worker gets none of it. */
+interface TestContext {
+  readonly task?: { readonly onFinished?: unknown[] };
+  readonly onTestFinished?: (hook: () => Promise<void>, timeoutMs: number) => void;
+}
+
+/**
+ * Returns a fixture that closes its value after all other hooks of the test. Vitest runs `onTestFinished` hooks after
+ * the teardown of fixtures, except those that `aroundEach` uses, so the later of the two closes the value.
+ */
+function fixture<T>(open: () => Promise<[value: T, close: () => Promise<void>]>): Fixture<T> {
+  // Vitest reads this pattern to find out which other fixtures this one uses.
+  return async ({ task, onTestFinished }: TestContext, use) => {
+    const [value, close] = await open();
+    let users = onTestFinished === undefined ? 1 : 2;
+    const release = async (): Promise<void> => {
+      if (--users === 0) await close();
+    };
+    onTestFinished?.(release, HOOK_TIMEOUT_MS);
+    // These hooks run in reverse order, and a `beforeEach` hook may have added some already.
+    task?.onFinished?.unshift(task.onFinished.pop());
     try {
-      await use(opened.namespace);
-      await opened.namespace.reset();
+      await use(value);
     } finally {
-      await opened.close();
+      await release();
     }
   };
 }

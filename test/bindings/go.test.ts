@@ -25,6 +25,11 @@ describe("the Go module, in another module", { skip: unlessOnLinux }, () => {
     await project.run("go -C ../bindings/go test -count=1 ./...");
   });
 
+  test("the cluster outlasts the clients that a test closes in its cleanups", async () => {
+    project.write("order/order_test.go", read("test/bindings/order/order_test.go"));
+    await project.run("go test ./order");
+  });
+
   test("a test holds the requests of franz-go", { skip: unlessAllVariants }, async () => {
     project.write("holds/holds_test.go", read("test/bindings/holds/holds_test.go"));
     await project.run("go test ./holds");

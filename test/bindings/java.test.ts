@@ -13,6 +13,7 @@ const CLASSES = [
   "Billing",
   "Shop",
   "Holds",
+  "Order",
   "Binding",
   "ControlProcess",
   "Isolation",
@@ -48,6 +49,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     await project.run(build);
     project.writeExamples(blocksOf("junit", "java"));
     project.write("src/test/java/shop/HoldsTest.java", read("test/bindings/holds/HoldsTest.java"));
+    project.write("src/test/java/shop/OrderTest.java", read("test/bindings/order/OrderTest.java"));
     // One run of Maven serves both the guide and the binding's own tests.
     await project.run("cp -R ../bindings/java/src/test src; cp ../bindings/*.json ..");
   });

@@ -36,6 +36,11 @@ describe("the wheel, in an empty virtual environment without Node", { skip: unle
     await project.run("pytest -W error ../bindings/python/tests");
   });
 
+  test("the user's fixtures open and close clients within ours", async () => {
+    project.write("order/test_order.py", read("test/bindings/order/test_order.py"));
+    assert.match(await project.run("pytest -W error order"), /\b2 passed\b/);
+  });
+
   test("a test holds the requests of confluent-kafka", { skip: unlessAllVariants }, async () => {
     project.write("holds/test_holds.py", read("test/bindings/holds/test_holds.py"));
     await project.run("pytest -W error holds");

@@ -123,3 +123,23 @@ for (const [runner, command, imports] of [
     assert.match(output, /\+ +"value": "tea"/);
   });
 }
+
+const HOOK_TIMEOUT = 90_000;
+const JEST_SETUP = "--globalSetup holdfast/jest --globalTeardown holdfast/jest/teardown";
+
+for (const [runner, command, passed] of [
+  ["Vitest", `${VITEST} order/Vitest vitest.spec`, /Tests +4 passed/],
+  [
+    "Jest",
+    `node node_modules/jest/bin/jest.js --rootDir order/Jest ${JEST_SETUP} --testTimeout ${HOOK_TIMEOUT} --testRegex jest.spec`,
+    /Tests: +2 passed/,
+  ],
+  ["node", "node --test --test-reporter=tap order/node/node.spec.mjs", /^# pass 2$/m],
+] as const) {
+  test(`under ${runner}, the user's hooks open and close clients while the cluster is there`, async () => {
+    cpSync(join(root, "test", "package", "hook-order"), join(project.folder, "order", runner), { recursive: true });
+    const config = { globalSetup: ["holdfast/vitest"], testTimeout: HOOK_TIMEOUT, hookTimeout: HOOK_TIMEOUT };
+    write(`order/${runner}/vitest.config.mjs`, `export default ${JSON.stringify({ test: config })};`);
+    assert.match(await run(command), passed);
+  });
+}

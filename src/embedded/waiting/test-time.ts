@@ -37,12 +37,14 @@ interface JestTask {
 }
 
 interface JestBlock {
-  readonly hooks?: readonly (JestTask & { readonly type?: string; readonly fn?: unknown })[];
+  readonly hooks?: (JestTask & { readonly type?: string; readonly fn?: unknown })[];
   readonly parent?: JestBlock;
 }
 
 interface JestState {
   readonly testTimeout?: number;
+  /** The block whose tests and hooks are being defined. */
+  readonly currentDescribeBlock?: JestBlock;
   /** `startedAt` is the start of the test's hooks, in ms since 1970. */
   readonly currentlyRunningTest?: (JestTask & JestBlock & { readonly startedAt?: number }) | null;
 }
@@ -56,12 +58,16 @@ export function watchTestRunner(globals: object): TimeLeft {
     unknown
   >;
   if (vitest !== undefined) return watchVitest(globals);
-  const key = Object.getOwnPropertySymbols(globals).find(({ description }) => description === "JEST_STATE_SYMBOL");
-  if (key === undefined) return () => Infinity;
+  if (jestStateOf(globals) === undefined) return () => Infinity;
   // The sandbox of a test file must not outlive that file.
   const sandbox = new WeakRef(globals);
-  const estimate: TimeLeft = () => estimateJest(Reflect.get(sandbox.deref() ?? {}, key) ?? {});
+  const estimate: TimeLeft = () => estimateJest(jestStateOf(sandbox.deref()) ?? {});
   return Array.isArray(handlers) ? watchJest(handlers, estimate) : estimate;
+}
+
+function jestStateOf(globals: object = {}): JestState | undefined {
+  const key = Object.getOwnPropertySymbols(globals).find(({ description }) => description === "JEST_STATE_SYMBOL");
+  return key === undefined ? undefined : (Reflect.get(globals, key) ?? {});
 }
 
 /** Vitest's limit starts after the hooks of each attempt. It does not record that moment, so a timer watches for it. */
@@ -106,13 +112,20 @@ function estimateJest({ testTimeout = Infinity, currentlyRunningTest: test }: Je
 }
 
 let current = watchTestRunner(globalThis);
+let currentGlobals = new WeakRef<object>(globalThis);
 const watched = new WeakSet<object>([globalThis]);
 
 // Under `require`, this module runs outside Jest's sandbox, so cjs/outside.cjs passes the globals of each test file.
 Reflect.set(process, Symbol.for("holdfast.watchTestRunner"), (globals: object): void => {
   if (!watched.has(globals)) current = watchTestRunner(globals);
   watched.add(globals);
+  currentGlobals = new WeakRef(globals);
 });
+
+/** Returns Jest's state of the current test file; an empty object under other runners. */
+export function jestState(): JestState {
+  return jestStateOf(currentGlobals.deref()) ?? {};
+}
 
 /** Returns the clock of the test that is making the current call. Call this before the first `await`. */
 export function testClock(): TimeLeft {

@@ -9,6 +9,8 @@ import pytest
 from ._cluster import Cluster, Snapshot
 from ._process import Process
 
+_SESSION_CLUSTER = pytest.StashKey[Cluster]()
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("holdfast_topics", "topics of the cluster, such as orders:3", type="args")
@@ -46,10 +48,22 @@ def holdfast_options(pytestconfig: pytest.Config) -> dict[str, Any]:
 
 
 @pytest.fixture(scope="session")
-def holdfast_session(holdfast_options: dict[str, Any]) -> Iterator[Cluster]:
+def holdfast_session(pytestconfig: pytest.Config, holdfast_options: dict[str, Any]) -> Cluster:
     """The shared cluster, for fixtures with a wider scope than one test. Their changes are kept."""
-    with Cluster(**holdfast_options) as cluster:
-        yield cluster
+    # With parametrized options, the previous cluster may hold the same ports or directory.
+    if _SESSION_CLUSTER in pytestconfig.stash:
+        pytestconfig.stash[_SESSION_CLUSTER].close()
+    cluster = pytestconfig.stash[_SESSION_CLUSTER] = Cluster(**holdfast_options)
+    # This runs after all fixtures, even those that were set up before the first test needed the cluster.
+    pytestconfig.add_cleanup(cluster.close)
+    return cluster
+
+
+@pytest.fixture(autouse=True)
+def _holdfast_first(request: pytest.FixtureRequest) -> None:
+    """Makes `holdfast` enclose a test's other fixtures, because pytest sets up the autouse fixtures of plugins first."""
+    if "holdfast" in request.fixturenames:
+        request.getfixturevalue("holdfast")
 
 
 @pytest.fixture

@@ -5,8 +5,9 @@ import java.util.Map;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Undoes the changes of one test or class. JUnit also closes it if the test is skipped or its
- * constructor fails. Older versions of JUnit only close a CloseableResource.
+ * Undoes the changes of one test or class. JUnit closes it last, after other extensions and
+ * {@code @AutoClose} fields, and also if the test is skipped or its constructor fails. Older versions
+ * of JUnit only close a CloseableResource.
  */
 final class Changes implements ExtensionContext.Store.CloseableResource, AutoCloseable {
   private final Map<Cluster, Snapshot> before = new LinkedHashMap<>();

@@ -6,8 +6,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.extension.AfterAllCallback;
-import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
@@ -24,8 +22,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Implements {@link HoldfastTest}. A nested class without the annotation uses the enclosing class's cluster. */
 final class HoldfastExtension
-    implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, BeforeTestExecutionCallback, AfterEachCallback,
-        InvocationInterceptor, ParameterResolver {
+    implements BeforeAllCallback, BeforeEachCallback, BeforeTestExecutionCallback, InvocationInterceptor,
+        ParameterResolver {
   private static final String PARALLEL = "junit.jupiter.execution.parallel.enabled";
   private static final String LOCKS_PROVIDER = "org.junit.jupiter.api.parallel.ResourceLocksProvider";
   private static final String SPRING = "org.springframework.test.context.junit.jupiter.SpringExtension";
@@ -55,11 +53,6 @@ final class HoldfastExtension
       store(context).put(Setup.class, new Setup(cluster(context), new AtomicBoolean()));
     }
     invocation.proceed();
-  }
-
-  @Override
-  public void afterAll(ExtensionContext context) {
-    changes(context).close();
   }
 
   @Override
@@ -95,11 +88,6 @@ final class HoldfastExtension
       Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
       throws Throwable {
     TimeLimit.run(invocation, context, "testtemplate");
-  }
-
-  @Override
-  public void afterEach(ExtensionContext context) {
-    changes(context).close();
   }
 
   @Override
