@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { choosePorts, type PortPreferences, releasePorts } from "./port-plan.ts";
 
@@ -14,16 +17,35 @@ const preferences: PortPreferences = {
   strict: false,
 };
 
+/** More than half of the blocks, so that two programs cannot avoid each other's blocks. */
+const MANY = 200;
+
 const chosen = async (): Promise<number[]> => {
   const { brokers, controllers, http, console } = (await choosePorts(preferences)).ports;
   return [...brokers, ...controllers, ...http, console as number];
 };
 
-// The test below runs this file as a child process.
+/** Chooses and releases the ports of `count` clusters, one after another, and returns all the ports. */
+async function useAndRelease(count: number): Promise<number[]> {
+  const all: number[] = [];
+  for (let index = 0; index < count; index++) {
+    const { ports } = await choosePorts(preferences);
+    all.push(...ports.brokers, ...ports.controllers, ...ports.http);
+    releasePorts(ports);
+  }
+  return all;
+}
+
+// The tests below run this file as a child process.
 if (process.send !== undefined && process.env.CHOOSE_PORTS === "1") {
   process.send(await chosen());
   // The child process stays alive, but does not listen on any of its ports.
   await once(process, "message");
+  process.exit();
+}
+if (process.send !== undefined && process.env.CHOOSE_PORTS === "many") {
+  const ports = await useAndRelease(MANY);
+  await new Promise((resolve) => process.send?.(ports, resolve));
   process.exit();
 }
 
@@ -51,4 +73,16 @@ test("released ports are not reused immediately, so that a cluster can restart o
   releasePorts(ports);
   const next = await chosen();
   assert.ok(!next.includes(ports.brokers[0]));
+});
+
+test("a program avoids the ports that an earlier one has released, because its clients may still try them", async (t) => {
+  const cache = mkdtempSync(join(tmpdir(), "holdfast-ports-"));
+  t.after(() => rmSync(cache, { recursive: true }));
+  const portsOfProgram = async (): Promise<number[]> => {
+    const child = fork(import.meta.filename, { env: { ...process.env, CHOOSE_PORTS: "many", XDG_CACHE_HOME: cache } });
+    const [[ports]] = await Promise.all([once(child, "message"), once(child, "exit")]);
+    return ports;
+  };
+  const all = [...(await portsOfProgram()), ...(await portsOfProgram())];
+  assert.equal(new Set(all).size, 2 * MANY * 9);
 });

@@ -1,4 +1,5 @@
 import { createServer, type Server } from "node:net";
+import { BlockHistory } from "../runtime/network/block-history.ts";
 import { wallMs } from "../runtime/time/real-time.ts";
 
 /**
@@ -8,6 +9,9 @@ import { wallMs } from "../runtime/time/real-time.ts";
  * block while it listens on the block's holder port, which the operating system releases even if
  * the program is killed.
  *
+ * A client that outlives its cluster keeps trying that cluster's ports, so they must stay unused for long. Programs
+ * therefore take the block that has rested longest, and continue in it where its last owner stopped.
+ *
  * All blocks are below the range that systems use for outgoing connections.
  */
 const FIRST_PORT = 10_240;
@@ -16,12 +20,9 @@ const BLOCK_COUNT = 334;
 const FIRST_HOLDER_PORT = FIRST_PORT + BLOCK_SIZE * BLOCK_COUNT;
 export const BLOCK_PORTS = { from: FIRST_PORT, to: FIRST_HOLDER_PORT - 1 };
 
-/**
- * How often the search for a free block moves its starting point forward by one block, in ms.
- * Released ports therefore stay free for a while, so a restarted cluster can use them again.
- */
+/** Interval at which the choice among equally old blocks moves on by one block, in ms. */
 const STEP_MS = 250;
-let lastStep = 0;
+const history = new BlockHistory(BLOCK_COUNT);
 
 interface Block {
   readonly holder: Server;
@@ -57,7 +58,8 @@ export async function takePorts(count: number, isFree: (port: number) => Promise
 export async function reservePorts(ports: readonly number[]): Promise<void> {
   for (const port of ports) {
     const index = blockOf(port);
-    if (index !== null && (blocks.has(index) || (await reserveBlock(index)))) blocks.get(index)?.used.add(port);
+    if (index !== null && (blocks.has(index) || (await reserveBlock(index, history.read()[index].offset))))
+      blocks.get(index)?.used.add(port);
   }
 }
 
@@ -67,6 +69,7 @@ export function freePorts(ports: readonly number[]): void {
     const index = blockOf(port);
     const block = index === null ? undefined : blocks.get(index);
     if (index === null || block === undefined || !block.used.delete(port) || block.used.size > 0) continue;
+    history.record(index, block.next % BLOCK_SIZE);
     block.holder.close();
     blocks.delete(index);
   }
@@ -93,15 +96,19 @@ function takeUnused(): number | null {
 }
 
 async function reserveAnotherBlock(): Promise<boolean> {
-  for (let attempt = 0; attempt < BLOCK_COUNT; attempt++) {
-    lastStep = Math.max(lastStep + 1, Math.floor(wallMs() / STEP_MS));
-    const index = lastStep % BLOCK_COUNT;
-    if (!blocks.has(index) && (await reserveBlock(index))) return true;
+  const uses = history.read();
+  const start = Math.floor(wallMs() / STEP_MS);
+  const order = Array.from(uses, (_, step) => (start + step) % BLOCK_COUNT).sort((a, b) => uses[a].turn - uses[b].turn);
+  for (const index of order) {
+    if (blocks.has(index)) continue;
+    if (await reserveBlock(index, uses[index].offset)) return true;
+    history.record(index, uses[index].offset);
   }
   return false;
 }
 
-function reserveBlock(index: number): Promise<boolean> {
+/** Reserves a block, whose ports are then assigned from `offset` on. */
+function reserveBlock(index: number, offset: number): Promise<boolean> {
   return new Promise((resolve) => {
     const holder = createServer((socket) => socket.destroy());
     // Either another program owns the block, or this machine lacks the address and ports cannot be
@@ -110,7 +117,9 @@ function reserveBlock(index: number): Promise<boolean> {
     holder.listen({ host: "127.0.0.1", port: FIRST_HOLDER_PORT + index, exclusive: true }, () => {
       // If this program tries to reserve a block twice at the same time, only the first attempt can
       // listen.
-      blocks.set(index, { holder, next: FIRST_PORT + index * BLOCK_SIZE, used: new Set() });
+      blocks.set(index, { holder, next: FIRST_PORT + index * BLOCK_SIZE + (offset % BLOCK_SIZE), used: new Set() });
+      // A program that is killed cannot record the release.
+      history.record(index, offset);
       resolve(true);
     });
     holder.unref();

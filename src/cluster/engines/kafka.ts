@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
 import { copyFile, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { homedir, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { spawn } from "cross-spawn";
 import { BOOTSTRAP_FILE, FIRST_SNAPSHOT } from "../../core/server/bootstrap-file.ts";
 import { JOURNAL_FOLDER } from "../../core/storage/journal/journal-format.ts";
+import { cacheDirectory } from "../../runtime/disk/cache-directory.ts";
 import { renameWhenReleased } from "../../runtime/disk/held-files.ts";
 import { makeDirectories } from "../../runtime/disk/make-directories.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
@@ -154,7 +155,7 @@ export async function kafkaJars(cancel: AbortSignal | null = null): Promise<stri
       `Set it to the directory of an unpacked Apache Kafka ${KAFKA_VERSION} distribution.`,
     );
   }
-  const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast", `kafka-${KAFKA_VERSION}`);
+  const cache = join(cacheDirectory(), `kafka-${KAFKA_VERSION}`);
   if (await hasJars(cache)) return cache;
   await downloadJars(cache, cancel);
   return cache;
