@@ -3,6 +3,7 @@ import type { Admin } from "../admin/admin.ts";
 import type { BrokerLink } from "../admin/client/broker-link.ts";
 import { isDeleted, waitOnEveryBroker } from "../admin/every-broker.ts";
 import { listGroups, requestDeletion } from "../admin/groups/groups.ts";
+import { topicExists } from "../admin/lookups.ts";
 import { pause } from "../admin/readiness.ts";
 import type { Explanation } from "../admin/reports.ts";
 import { protectedTopics, setProtection } from "../admin/topics/protection.ts";
@@ -17,6 +18,7 @@ import type { WaitMatches, WaitName, WaitResults } from "./wait.ts";
 
 const RESET_TIMEOUT_MS = 15_000;
 const POLL_MS = 10;
+const REVIVAL_ADVICE = "`reset` had deleted this topic, so a client has used it since. Close clients before the reset.";
 
 /**
  * Topics and groups with a common prefix, so that test files can share a cluster without affecting
@@ -28,6 +30,8 @@ export class Namespace implements AsyncDisposable {
   private readonly client: ClusterClient;
   /** Names of the configs that were set, by group. Deleting a group does not remove its configs. */
   private readonly groupConfigs = new Map<string, ReadonlySet<string>>();
+  /** The topics that `reset` has deleted, and `createTopic` has not created since. */
+  private readonly resetTopics = new Set<string>();
 
   /** Do not call this constructor directly. Use `Holdfast.namespace` instead. */
   constructor(client: ClusterClient, prefix: string | undefined) {
@@ -52,8 +56,21 @@ export class Namespace implements AsyncDisposable {
   }
 
   /** Creates a topic. Resolves with its full name once all its replicas are in sync. */
-  createTopic(topic: string | TopicSpec): Promise<string> {
-    return this.client.createTopic(topic, (name) => this.fullName(name));
+  async createTopic(topic: string | TopicSpec): Promise<string> {
+    let name = "";
+    const fullName = (given: string): string => {
+      name = this.fullName(given);
+      return name;
+    };
+    try {
+      await this.client.createTopic(topic, fullName);
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code !== "FAILED" || !this.resetTopics.has(name)) throw error;
+      if (!(await this.client.reporting(() => this.client.retry((admin) => topicExists(admin, name))))) throw error;
+      throw new HoldfastError(error.code, `${error.message}\n${REVIVAL_ADVICE}`);
+    }
+    this.resetTopics.delete(name);
+    return name;
   }
 
   /** Like `Holdfast.deleteTopic`, for a topic of this namespace. */
@@ -132,7 +149,11 @@ export class Namespace implements AsyncDisposable {
     if (names.length === 0) return;
     for (const name of await protectedTopics(admin, names)) await setProtection(admin, name, false);
     await deleteTopics(admin, names);
-    const left = await waitOnEveryBroker(admin, names, isDeleted, RESET_TIMEOUT_MS);
+    for (const name of names) this.resetTopics.add(name);
+    // A client that is still connected may create a topic again at once, under another id.
+    const oldIds = new Set(topics.map(({ topicId }) => topicId));
+    const isGone = (topic: (typeof topics)[number]): boolean => isDeleted(topic) || !oldIds.has(topic.topicId);
+    const left = await waitOnEveryBroker(admin, names, isGone, RESET_TIMEOUT_MS);
     if (left.length > 0)
       throw new HoldfastError("TIMEOUT", `Timed out waiting for these topics to be deleted: ${left.join(", ")}.`);
   }
@@ -162,11 +183,23 @@ export class Namespace implements AsyncDisposable {
       }
       if (left.length === 0) return;
       if (servedMs() > deadline) {
-        throw new HoldfastError("TIMEOUT", `The groups ${left.join(", ")} still have members. Close their consumers.`);
+        const groups = await Promise.all(left.map((group) => withClients(link, group)));
+        throw new HoldfastError(
+          "TIMEOUT",
+          `The groups ${groups.join(", ")} still have members. Close their consumers.`,
+        );
       }
       await pause(POLL_MS);
     }
   }
+}
+
+/** Returns the name of a group, followed by the client ids of its members. */
+async function withClients(link: BrokerLink, group: string): Promise<string> {
+  const { fetchMembers } = await import("../admin/groups/group-description.ts");
+  const members = (await fetchMembers(link, group)).found?.members ?? [];
+  const ids = new Set(members.map(({ clientId }) => formatValue(clientId)));
+  return ids.size === 0 ? group : `${group} (client ${[...ids].join(", ")})`;
 }
 
 const DELETED_CODES: ReadonlySet<number> = new Set([ErrorCode.NONE, ErrorCode.GROUP_ID_NOT_FOUND]);

@@ -126,6 +126,74 @@ describe("clients that stay connected", () => {
     assert.deepEqual(await valuesOf(cluster), ["kept", "after"]);
   });
 
+  describe("a client that asks for a topic that is gone", () => {
+    let leftover: Admin;
+    const ask = async (client: Admin) => {
+      const request = { topics: [{ name: "invoices" }], allowAutoTopicCreation: true };
+      return (await (await client.broker(1)).call(Apis.Metadata, request)).topics[0].partitions.length;
+    };
+    const isListed = async () => (await listTopics(cluster)).includes("invoices");
+
+    beforeEach(async () => {
+      leftover = await Admin.connect(cluster.bootstrapServers, "billing");
+      await cluster.createTopic("invoices:3");
+      await cluster.restore(empty);
+      leftover.close();
+      leftover = await Admin.connect(cluster.bootstrapServers, "billing");
+      assert.equal(await ask(leftover), 1);
+    });
+    afterEach(() => leftover.close());
+
+    test("does not bring it into lists or snapshots, or keep the next test from creating it", async () => {
+      assert.equal(await isListed(), false);
+      await using copy = await Holdfast.start({ from: await cluster.snapshot() });
+      assert.deepEqual(await listTopics(copy), ["orders"]);
+      await cluster.createTopic("invoices:2");
+      assert.equal(await ask(leftover), 2);
+      await assert.rejects(cluster.createTopic("invoices:2"), /already exists\. \(/);
+    });
+
+    test("can still write to it, and is named if the topic then cannot be created", async () => {
+      const sender = new RecordSender(leftover, "invoices", await recordPorts(), 0, {});
+      await sender.open();
+      await sender.sendTo(0, [{ key: null, value: Buffer.from("late") }]);
+      await assert.rejects(cluster.createTopic("invoices:3"), /the client "billing" was still connected/);
+      assert.equal((await cluster.records("invoices")).length, 1);
+      assert.equal(await isListed(), true);
+    });
+
+    test("does not hide it once another client has asked for it", async (t) => {
+      const other = await Admin.connect(cluster.bootstrapServers, "shipping");
+      t.after(() => other.close());
+      await ask(other);
+      assert.equal(await isListed(), true);
+    });
+
+    test("does not undo the reset of a namespace", async () => {
+      const namespace = await cluster.namespace();
+      const name = await namespace.createTopic("placed:3");
+      await namespace.reset();
+      await (await leftover.broker(1)).call(Apis.Metadata, { topics: [{ name }], allowAutoTopicCreation: true });
+      assert.deepEqual(await listTopics(cluster), ["orders"]);
+      await namespace.createTopic("placed:3");
+    });
+  });
+
+  test("a failed wait names a consumer that was left running before the restore", async (t) => {
+    const leftover = await Admin.connect(cluster.bootstrapServers, "worker");
+    t.after(() => leftover.close());
+    const epoch = await sendHeartbeat(leftover, "billing", "left", 0, ["orders"]);
+    await cluster.restore(empty);
+    await callCoordinator(leftover, "billing", async (link) => {
+      await link.call(Apis.ConsumerGroupHeartbeat, { groupId: "billing", memberId: "left", memberEpoch: epoch });
+      return { errorCode: 0, result: null };
+    });
+    await assert.rejects(
+      cluster.waitFor("record", { topic: "orders" }, 0),
+      /The consumer "worker" was left running before the restore, and returned to group billing/,
+    );
+  });
+
   test("overlapping restores all succeed, and the last one decides the state", async () => {
     await cluster.produce("orders", ["tea"]);
     const seeded = await cluster.snapshot();

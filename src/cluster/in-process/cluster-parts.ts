@@ -9,6 +9,7 @@ import { requireBroker } from "../running-cluster.ts";
 import { TaskQueue } from "../task-queue.ts";
 import { ConnectedClients } from "./connected-clients.ts";
 import { InProcessBroker, SharedPorts } from "./in-process-broker.ts";
+import type { TopicAccess } from "./revived-topics.ts";
 
 /** The brokers of an in-process cluster, and the state that its faults, restores and time skips share. */
 export class ClusterParts {
@@ -21,16 +22,17 @@ export class ClusterParts {
   readonly powerLosses: PowerLosses;
   readonly shared = new SharedPorts();
   readonly tap = new RequestTap();
-  readonly clients = new ConnectedClients((...adoption) => {
-    for (const broker of this.brokers) broker.adoptProducer(...adoption);
-  });
+  readonly clients: ConnectedClients;
   /** Restores, snapshots and time skips, which must not overlap. */
   readonly changes = new TaskQueue();
   /** Power losses in progress, which must end before the disks are replaced or released. */
   powerCuts: Promise<unknown> = Promise.resolve();
   stopping: Promise<void> | null = null;
 
-  constructor(plan: ClusterPlan, readyTimeoutMs: number) {
+  constructor(plan: ClusterPlan, readyTimeoutMs: number, topics: TopicAccess) {
+    this.clients = new ConnectedClients((...adoption) => {
+      for (const broker of this.brokers) broker.adoptProducer(...adoption);
+    }, topics);
     this.plan = plan;
     this.readyTimeoutMs = readyTimeoutMs;
     this.disks = plan.ephemeral ? plan.brokers.map(() => new MemoryDisk(plan.clusterId)) : null;

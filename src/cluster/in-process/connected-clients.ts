@@ -6,11 +6,11 @@ import { isOwnRequest } from "../../core/server/clients/own-requests.ts";
 import type { Request } from "../../core/server/front/request.ts";
 import type { RequestInterceptor } from "../../core/server/front/request-faults.ts";
 import { IssuedSchemas } from "../../registry/issued-schemas.ts";
-import { isRequestFor, withCommitErrors, withResponseHook } from "./requests.ts";
+import { ClientConnections } from "./client-connections.ts";
+import { isRequestFor, RETRY_MS, withCommitErrors, withResponseHook } from "./requests.ts";
 import { type Adopt, ReturningProducers } from "./returning-producers.ts";
+import { RevivedTopics, type TopicAccess } from "./revived-topics.ts";
 import { StaticMembers } from "./static-members.ts";
-
-const RETRY_MS = 5;
 
 /** The requests whose outcome depends on what a producer or group member did earlier. */
 const STATEFUL_APIS: ReadonlySet<number> = new Set(
@@ -21,6 +21,9 @@ const STATEFUL_APIS: ReadonlySet<number> = new Set(
   ].map(({ key }) => key),
 );
 
+/** The requests that create, delete or list topics. */
+const TOPIC_APIS: ReadonlySet<number> = new Set([Apis.Metadata.key, Apis.CreateTopics.key, Apis.DeleteTopics.key]);
+
 /**
  * Carries the clients of an in-process cluster across restores and skipped time. Both change the
  * brokers' state in ways that no client expects from a real cluster.
@@ -28,12 +31,19 @@ const STATEFUL_APIS: ReadonlySet<number> = new Set(
 export class ConnectedClients {
   readonly producers: ReturningProducers;
   readonly schemas = new IssuedSchemas();
+  readonly connections = new ClientConnections();
+  readonly topics: RevivedTopics;
+  /** Called once for each member that is still running after a restore has removed it from its group. */
+  onMemberReturned = (_group: string, _clientId: string): void => undefined;
+  /** Ids of the members that restores have removed, and that have sent no request since. */
+  readonly formerMembers = new Set<string>();
   /** Whether a restore or skipped time may have deleted groups whose consumers are still running. */
   mayHaveLostGroups = false;
   private readonly staticMembers = new StaticMembers();
   private isHolding = false;
 
-  constructor(adopt: Adopt) {
+  constructor(adopt: Adopt, topics: TopicAccess) {
+    this.topics = new RevivedTopics(topics, this.connections);
     this.producers = new ReturningProducers(adopt);
   }
 
@@ -51,8 +61,9 @@ export class ConnectedClients {
   /** Returns the interceptor for one run of a broker. Requests pass through `faults` first. */
   interceptor(faults: RequestInterceptor, timers: Timers, replicas: () => ReplicaManager): RequestInterceptor {
     const admit = (request: Request, proceed: (request: Request) => void): void => {
-      if (!this.isHolding && !this.producers.mustWait(request)) {
-        proceed(this.withRejoin(this.producers.admit(request, replicas())));
+      if (!this.mustWait(request)) {
+        this.noteReturn(request);
+        this.topics.admit(this.withRejoin(this.producers.admit(request, replicas())), proceed, timers);
       } else if (request.connection.isOpen) {
         request.connection.holdRequests();
         timers.schedule(RETRY_MS, { onTimer: () => admit(request, proceed) });
@@ -60,13 +71,25 @@ export class ConnectedClients {
     };
     return {
       intercept: (request, proceed, topics) => {
-        // A client that learned about only the first brokers to start would stall if these were killed.
-        const mustWait = this.isHolding && request.api.key === Apis.Metadata.key && !isOwnRequest(request);
-        if (!mustWait && !STATEFUL_APIS.has(request.api.key)) return faults.intercept(request, proceed, topics);
+        const { api, connection } = request;
+        if (!isOwnRequest(request)) this.connections.onRequest(request, timers);
+        const isAboutTopics = TOPIC_APIS.has(api.key) && connection.listener.kind === "broker";
+        if (!isAboutTopics && !STATEFUL_APIS.has(api.key)) return faults.intercept(request, proceed, topics);
         if (!faults.intercept(request, (later) => admit(later, proceed), topics)) admit(request, proceed);
         return true;
       },
     };
+  }
+
+  private mustWait(request: Request): boolean {
+    if (STATEFUL_APIS.has(request.api.key)) return this.isHolding || this.producers.mustWait(request);
+    // A client that learned about only the first brokers to start would stall if these were killed.
+    return (this.isHolding && !isOwnRequest(request)) || this.topics.mustWait(request);
+  }
+
+  private noteReturn({ body, clientId }: Request): void {
+    const { groupId = "", memberId = "" } = body as { groupId?: string; memberId?: string };
+    if (this.formerMembers.delete(memberId)) this.onMemberReturned(groupId, clientId ?? "");
   }
 
   /**

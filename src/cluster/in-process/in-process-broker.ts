@@ -197,6 +197,7 @@ export class InProcessBroker implements RunningBroker {
       logger,
       worker: new GatedWorker(shared.worker, gate),
     };
+    gate.addResource({ onProcessKilled: () => options.clients.connections.onBrokerEnded(gated.timers) });
     const faults = new NodeFaults(gated, this.faultState);
     const node: HoldfastNode = new HoldfastNode(faults.wrap(gated), {
       config: result.config,

@@ -25,7 +25,7 @@ import { stopCleanly } from "../stop-in-order.ts";
 import { ClusterParts } from "./cluster-parts.ts";
 import type { InProcessBroker } from "./in-process-broker.ts";
 import { type InProcessOptions, withPlan } from "./in-process-plan.ts";
-import { latestImage } from "./restored-brokers.ts";
+import { isKnownEmpty, latestImage } from "./restored-brokers.ts";
 import { Restorer, takeSnapshot } from "./snapshots.ts";
 import { advanceClocks } from "./time-skip.ts";
 import { DUE_WORK_TIMEOUT_MS, POLL_MS, withTimeout } from "./work-limit.ts";
@@ -50,7 +50,11 @@ export class InProcessCluster implements RunningCluster {
 
   private constructor(plan: ClusterPlan, readyTimeoutMs: number) {
     this.plan = plan;
-    this.parts = new ClusterParts(plan, readyTimeoutMs);
+    this.parts = new ClusterParts(plan, readyTimeoutMs, {
+      exists: (topic) => latestImage(this.brokers)?.topics.byName.has(topic) ?? false,
+      isEmpty: (topic) => isKnownEmpty(this.brokers, topic),
+      tryDelete: (topic) => this.tryDelete(topic),
+    });
     this.brokers = this.parts.brokers;
     this.faults = this.parts.faults;
     this.tap = this.parts.tap;
@@ -105,6 +109,30 @@ export class InProcessCluster implements RunningCluster {
     const watch = { deadline: Number.POSITIVE_INFINITY, check: async () => this.requireAlive() };
     this.runtime = await createClusterUser(security, addresses, watch);
     await waitForBrokers(addresses, { ...watch, runtime: awakeRuntime(this.runtime) });
+  }
+
+  /** Sets the function to call when a consumer returns to its group after a restore. */
+  onMemberReturned(listener: (group: string, clientId: string) => void): void {
+    this.parts.clients.onMemberReturned = listener;
+  }
+
+  private async tryDelete(topic: string): Promise<void> {
+    const { host, advertisedHost = host, brokers } = this.plan;
+    const servers = brokers.map(({ port }) => `${advertisedHost}:${port}`).join();
+    const [{ Admin }, { deleteTopicAndWait }] = await Promise.all([
+      import("../../admin/admin.ts"),
+      import("../../admin/topics/topics.ts"),
+    ]);
+    let admin: Awaited<ReturnType<typeof Admin.connect>> | undefined;
+    try {
+      admin = await Admin.connect(servers, undefined, undefined, awakeRuntime(this.runtime));
+      await deleteTopicAndWait(admin, topic);
+    } catch (error) {
+      // The topic may not exist. If it does, the request that wants it gone fails, and says why.
+      if (!(error instanceof Failure)) throw error;
+    } finally {
+      admin?.close();
+    }
   }
 
   private requireAlive(): void {

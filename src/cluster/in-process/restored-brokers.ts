@@ -24,6 +24,15 @@ export function groupMembers(brokers: readonly InProcessBroker[]): Members {
   return new Map(brokers.flatMap(({ node }) => [...(node?.groups?.memberIds() ?? [])]));
 }
 
+/** Returns whether all brokers are up, and none has ever stored a record of the topic. */
+export function isKnownEmpty(brokers: readonly InProcessBroker[], topic: string): boolean {
+  return brokers.every(({ node, image }) =>
+    (image?.topics.byName.get(topic)?.partitions ?? []).every(
+      ({ index }) => node !== null && (node.replicas?.partition(topic, index)?.log?.appendEndOffset ?? 0) === 0,
+    ),
+  );
+}
+
 /** Returns whether any replica is missing from its ISR, or any broker has no metadata yet. */
 export function hasOutOfSyncReplicas(brokers: readonly InProcessBroker[]): boolean {
   return brokers.some(({ image }) => {

@@ -10,7 +10,13 @@ import { placementOf } from "../placement.ts";
 import { requireSnapshotProtection } from "../security/copied-security.ts";
 import { type ClusterSnapshot, memoryDirectoryOf, restoredDisks } from "../snapshots/cluster-snapshot.ts";
 import type { ClusterParts } from "./cluster-parts.ts";
-import { hasDisplacedLeaders, hasOutOfSyncReplicas, latestImage, removeAllMembers } from "./restored-brokers.ts";
+import {
+  groupMembers,
+  hasDisplacedLeaders,
+  hasOutOfSyncReplicas,
+  latestImage,
+  removeAllMembers,
+} from "./restored-brokers.ts";
 import { POLL_MS, pollWhile, withTimeout } from "./work-limit.ts";
 
 /** Returns a point-in-time snapshot of all brokers, without stopping them. */
@@ -48,7 +54,7 @@ export async function takeSnapshot(parts: ClusterParts): Promise<ClusterSnapshot
     skips: shared.clock.skips,
     disks: disks.map((disk) => disk.snapshot()),
     brokerIds: plan.brokers.map(({ id }) => id),
-    image,
+    image: parts.clients.topics.withoutProvisional(image),
   };
 }
 
@@ -99,7 +105,12 @@ export class Restorer {
   private async restartFrom(snapshot: ClusterSnapshot, disks: readonly MemoryDisk[]): Promise<void> {
     const { brokers, clients, plan, powerCuts, powerLosses, shared } = this.parts;
     await powerCuts;
-    this.credentials = latestImage(brokers)?.scram ?? this.credentials;
+    const before = latestImage(brokers);
+    this.credentials = before?.scram ?? this.credentials;
+    for (const id of groupMembers(brokers)
+      .values()
+      .flatMap((ids) => ids))
+      clients.formerMembers.add(id);
     // A restart that was in progress may start its broker again, which must not run while its disk is replaced.
     do {
       for (const broker of brokers) {
@@ -111,6 +122,8 @@ export class Restorer {
       await new Promise((resolve) => setImmediate(resolve));
     } while (brokers.some(({ isUp }) => isUp));
     clients.schemas.onRestored();
+    clients.topics.onRestored(snapshot.image, before?.topics.byName.keys() ?? []);
+    clients.connections.onRestored();
     this.parts.requireNotStopped();
     shared.clock.skips = snapshot.skips;
     powerLosses.clear();

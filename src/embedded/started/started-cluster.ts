@@ -37,6 +37,13 @@ export class StartedCluster {
     this.placement = placementOf(cluster.plan);
     this.log = new EventLog(cluster);
     this.history = new FaultHistory(cluster.brokers);
+    if ("onMemberReturned" in cluster) {
+      cluster.onMemberReturned((group, clientId) =>
+        this.history.note(
+          `The consumer "${clientId}" was left running before the restore, and returned to group ${group}`,
+        ),
+      );
+    }
     const isUp = (id: number): boolean => cluster.broker(id).state === "running";
     this.runtime = awakeRuntime(cluster.runtime);
     this.views = new BrokerViews({ host, brokers, isUp, runtime: this.runtime });

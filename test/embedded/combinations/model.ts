@@ -17,6 +17,8 @@ export interface StoredState {
   records: ModelRecord[];
   /** Full names of the namespace's topics. */
   namespaceTopics: string[];
+  /** Whether the topic of the leftover clients exists. They must not bring it back. */
+  hasLeftoverTopic: boolean;
   /** Whether an ACL lets the guest see the topic. */
   isGuestAllowed: boolean;
 }
@@ -39,7 +41,7 @@ export interface Outage {
  */
 export class Model {
   readonly isSecure: boolean;
-  stored: StoredState = { records: [], namespaceTopics: [], isGuestAllowed: false };
+  stored: StoredState = { records: [], namespaceTopics: [], hasLeftoverTopic: false, isGuestAllowed: false };
   readonly snapshots: StoredState[] = [];
   outage: Outage | null = null;
   /** Whether a fault slows down or fails some requests. Clients must get through by retrying. */

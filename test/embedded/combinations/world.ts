@@ -16,6 +16,8 @@ import {
 import { Model, PARTITIONS } from "./model.ts";
 
 export const TOPIC = "orders";
+/** The topic in the namespace that leftover clients keep asking for. */
+export const LEFTOVER_TOPIC = "left";
 /** The user of all connected clients. */
 const USER = "shop";
 /** A user who has no rights until a step grants them. */
@@ -97,13 +99,13 @@ export class World {
   }
 
   /** Connects a client. An earlier client of the same name is closed first. */
-  async connect(name: string): Promise<void> {
+  async connect(name: string, kind = CLIENT_KINDS[parseClientName(name).kind], topic = TOPIC): Promise<void> {
     await this.disconnect(name);
-    const { library, kind } = parseClientName(name);
+    const { library } = parseClientName(name);
     const received = this.received.get(name) ?? new Set();
     this.received.set(name, received);
     const client = await this.libraries[library].connect({
-      ...{ name, kind: CLIENT_KINDS[kind], topic: TOPIC, bootstrapServers: this.cluster.bootstrapServers },
+      ...{ name, kind, topic, bootstrapServers: this.cluster.bootstrapServers },
       login: this.model.isSecure ? await this.loginFor(library) : null,
       onRecord: (value) => received.add(value),
       onProblem: (text) => this.problems.set(name, text),
@@ -117,6 +119,10 @@ export class World {
     if (library !== "java") return login;
     const [authority] = login.kafkajs.ssl.ca;
     return clientSettings({ authority, directory: null, username: USER, password: SECURE.users[USER] });
+  }
+
+  isConnected(name: string): boolean {
+    return this.clients.has(name);
   }
 
   client(name: string): Client {

@@ -128,6 +128,8 @@ export class Request<A extends Api = Api> implements RequestOrigin {
   isDone = false;
   /** Observer of the response, for the audit log. */
   onResponse: ((response: unknown) => void) | null = null;
+  /** Topics that the response to a Metadata request for all topics omits; null if there are none. */
+  unlistedTopics: ReadonlySet<string> | null = null;
   /** Whether the request's memory is no longer in use. */
   isReleased = false;
   /** Tracker that counts the request's memory; null if the request is not counted. */

@@ -121,8 +121,10 @@ function describeTopics(
     includesOperations ? topicOperations(request, scope, name) : NO_OPERATIONS;
   const views = new TopicViews(request, scope, operationsOf);
   if (body.topics === null || (version === 0 && body.topics.length === 0)) {
-    if (scope.authorizer === null) return scope.services.encodedTopics.encodeAll(views.viewFor(""));
-    const all = [...images.byName.values()];
+    const { unlistedTopics } = request;
+    if (scope.authorizer === null && unlistedTopics === null)
+      return scope.services.encodedTopics.encodeAll(views.viewFor(""));
+    const all = [...images.byName.values()].filter(({ name }) => !unlistedTopics?.has(name));
     return views.describe(all.filter(({ name }) => isAuthorized(request, scope, RULES.topic, name)));
   }
   const found: TopicImage[] = [];

@@ -1,6 +1,7 @@
 import { CHECK_STEPS } from "./checks.ts";
 import { CLIENT_STEPS } from "./clients.ts";
 import { FAULT_STEPS } from "./faults.ts";
+import { LEFTOVER_STEPS } from "./leftovers.ts";
 import { LOGIN_STEPS } from "./logins.ts";
 import { NAMESPACE_STEPS } from "./namespaces.ts";
 import { SNAPSHOT_STEPS } from "./snapshots.ts";
@@ -19,4 +20,5 @@ export const STEP_KINDS: StepKinds = {
   ...SNAPSHOT_STEPS,
   ...LOGIN_STEPS,
   ...NAMESPACE_STEPS,
+  ...LEFTOVER_STEPS,
 };

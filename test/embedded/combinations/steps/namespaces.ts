@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import type { TopicRecord } from "../../../../src/index.ts";
-import type { World } from "../world.ts";
+import { LEFTOVER_TOPIC, type World } from "../world.ts";
 import { listTopics } from "./logins.ts";
 import { onlyIf, type StepKinds } from "./step.ts";
 
-async function checkTopics(world: World): Promise<void> {
+/** Asserts that the namespace has exactly the topics of the model. */
+export async function checkTopics(world: World): Promise<void> {
   const { cluster, namespace, model } = world;
   const own = (await listTopics(cluster)).filter((name) => name.startsWith(namespace.prefix));
-  assert.deepEqual(own.sort(), model.stored.namespaceTopics.toSorted());
+  const { namespaceTopics, hasLeftoverTopic } = model.stored;
+  const expected = [...namespaceTopics, ...(hasLeftoverTopic ? [namespace.topic(LEFTOVER_TOPIC)] : [])];
+  assert.deepEqual(own.sort(), expected.sort());
 }
 
 /** Steps that create and delete the topics of a namespace. */
@@ -35,6 +38,7 @@ export const NAMESPACE_STEPS: StepKinds = {
       } else {
         await namespace.reset();
         stored.namespaceTopics = [];
+        stored.hasLeftoverTopic = false;
       }
       await checkTopics(world);
     },

@@ -1,0 +1,67 @@
+import type { Timers } from "../../core/ports/index.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import type { ClientConnection, Request } from "../../core/server/front/request.ts";
+import { isRequestFor } from "./requests.ts";
+
+/** The requests that a producer sends although it has no records. */
+const IDLE_APIS: ReadonlySet<number> = new Set(
+  [
+    ...[Apis.ApiVersions, Apis.SaslHandshake, Apis.SaslAuthenticate, Apis.InitProducerId],
+    ...[Apis.GetTelemetrySubscriptions, Apis.PushTelemetry],
+  ].map(({ key }) => key),
+);
+
+interface Entry {
+  readonly clientId: string;
+  /** Timers of the run of the connection's broker. */
+  readonly timers: Timers;
+  /** Whether all requests so far were those of an idle producer. */
+  isIdle: boolean;
+}
+
+/** The connections of applications to an in-process cluster. */
+export class ClientConnections {
+  private readonly entries = new Map<ClientConnection, Entry>();
+  /** Ids of the clients whose broker has ended since the last restore. They are likely to reconnect. */
+  private readonly cutOff = new Set<string>();
+
+  onRequest(request: Request, timers: Timers): void {
+    const { connection } = request;
+    let entry = this.entries.get(connection);
+    if (entry === undefined) {
+      entry = { clientId: request.clientId ?? "", timers, isIdle: true };
+      this.entries.set(connection, entry);
+      connection.observe({ onConnectionClosed: () => this.entries.delete(connection) });
+    }
+    entry.isIdle &&= isRequestFor(Apis.Metadata, request)
+      ? request.body.allowAutoTopicCreation
+      : IDLE_APIS.has(request.api.key);
+  }
+
+  /** Call this when the run of a broker has ended, because its connections send no notification. */
+  onBrokerEnded(timers: Timers): void {
+    for (const [connection, entry] of this.entries) {
+      if (entry.timers !== timers) continue;
+      this.entries.delete(connection);
+      this.cutOff.add(entry.clientId);
+    }
+  }
+
+  onRestored(): void {
+    this.cutOff.clear();
+  }
+
+  /** Returns the ids of the clients that have not disconnected by themselves. */
+  clientIds(): Set<string> {
+    return new Set([...this.cutOff, ...this.entries.values().map(({ clientId }) => clientId)]);
+  }
+
+  /** Closes a client's idle connections, which makes it refresh its metadata. Returns whether it had any. */
+  closeIdle(clientId: string, reason: string): boolean {
+    const idle = [...this.entries].filter(
+      ([{ authentication }, entry]) => entry.isIdle && entry.clientId === clientId && authentication.isComplete,
+    );
+    for (const [connection, { timers }] of idle) timers.schedule(0, { onTimer: () => connection.reject(reason) });
+    return idle.length > 0;
+  }
+}
