@@ -26,7 +26,7 @@ const chosen = async (): Promise<number[]> => {
 };
 
 /** Chooses and releases the ports of `count` clusters, one after another, and returns all the ports. */
-async function useAndRelease(count: number): Promise<number[]> {
+async function cycleClusters(count: number): Promise<number[]> {
   const all: number[] = [];
   for (let index = 0; index < count; index++) {
     const { ports } = await choosePorts(preferences);
@@ -44,7 +44,7 @@ if (process.send !== undefined && process.env.CHOOSE_PORTS === "1") {
   process.exit();
 }
 if (process.send !== undefined && process.env.CHOOSE_PORTS === "many") {
-  const ports = await useAndRelease(MANY);
+  const ports = await cycleClusters(MANY);
   await new Promise((resolve) => process.send?.(ports, resolve));
   process.exit();
 }

@@ -107,10 +107,7 @@ export class Restorer {
     await powerCuts;
     const before = latestImage(brokers);
     this.credentials = before?.scram ?? this.credentials;
-    for (const id of groupMembers(brokers)
-      .values()
-      .flatMap((ids) => ids))
-      clients.formerMembers.add(id);
+    for (const id of [...groupMembers(brokers).values()].flat()) clients.formerMembers.add(id);
     // A restart that was in progress may start its broker again, which must not run while its disk is replaced.
     do {
       for (const broker of brokers) {

@@ -16,6 +16,7 @@ let stop;
 beforeAll(async () => {
   stop = await startService(cluster().bootstrapServers, "orders");
 });
+// biome-ignore lint/correctness/useHookAtTopLevel: this is not one of React's hooks
 const cluster = useHoldfast({ brokers: 1, topics: ["orders"] });
 afterAll(() => stop());
 test("hooks around the fixture have the cluster", () => cluster().produce("orders", ["tea"]));

@@ -17,7 +17,7 @@ const KINDS: Readonly<Record<string, ClientKind>> = {
 const NAMES = Object.entries(KINDS).flatMap(([kind, { libraries }]) => libraries.map((each) => `${each}.${kind}`));
 
 /** Creates the topic, as each test would, and uses it with a client that is never closed. */
-async function useTopic(world: World, name: string): Promise<void> {
+async function leaveClient(world: World, name: string): Promise<void> {
   const { namespace, model } = world;
   const kind = KINDS[name.split(".")[1]];
   const topic = await namespace.createTopic({ name: LEFTOVER_TOPIC, partitions: PARTITIONS });
@@ -42,7 +42,7 @@ export const LEFTOVER_STEPS: StepKinds = {
       if (variant === "reset") {
         await namespace.reset();
         Object.assign(model.stored, { namespaceTopics: [], hasLeftoverTopic: false });
-      } else await useTopic(world, variant);
+      } else await leaveClient(world, variant);
       await checkTopics(world);
     },
   },
