@@ -3,13 +3,8 @@ import { type Acl, createAcl, deleteAcls, describeAcls, EVERY_ACL, formatAcl } f
 import { ineffectiveAclNotes } from "../../../admin/access/configured-access.ts";
 import { principalMistake, resourceMistake, spaceMistake } from "../../../admin/access/mistakes.ts";
 import { alterQuotas, describeQuotas } from "../../../admin/access/quotas.ts";
-import {
-  deleteUser,
-  deletionObstacles,
-  describeUsers,
-  replacePassword,
-  userExists,
-} from "../../../admin/access/users.ts";
+import { needing, onCluster } from "../../../admin/access/rights.ts";
+import { deleteUser, deletionObstacles, describeUsers, replacePassword } from "../../../admin/access/users.ts";
 import type { QuotaChange, QuotaClient } from "../../../admin/reports.ts";
 import { Failure } from "../../../runtime/failure.ts";
 import { describeAccess } from "../../access.ts";
@@ -22,6 +17,8 @@ const QUOTA_CLIENTS: readonly unknown[] = ["user", "client-id", "ip"];
 export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): void {
   // In a team, each person's target has the console's own as its guide.
   const ownUser = (target.guide ?? target).runtime.sasl?.user;
+  /** Throws a denial, which must come before any refusal that says something about a user. */
+  const fetchUsersToChange = () => needing([onCluster("alter")], () => target.ask(describeUsers));
   app.get("/api/acls", async (context) => context.json(await target.ask((admin) => describeAcls(admin, EVERY_ACL))));
   for (const resourceType of ["topic", "group"]) {
     app.get(`/api/${resourceType}s/:name/access`, async (context) => {
@@ -57,9 +54,10 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
         `The mechanism must be SCRAM-SHA-512 or SCRAM-SHA-256, not ${JSON.stringify(mechanism)}.`,
       );
     rejectMistake("name", spaceMistake("user name", name));
+    const users = await fetchUsersToChange();
     if (name === ownUser)
       throw new FieldFailure("name", `This console logs in as ${name}, and would lock itself out with a new password.`);
-    if (replace !== true && (await target.ask((admin) => userExists(admin, name))) !== false)
+    if (replace !== true && users.some(({ user }) => user === name))
       throw new FieldFailure("name", `User ${name} exists. To replace its password, confirm that.`);
     const notes = await target.ask((admin) => replacePassword(admin, name, password, mechanism));
     audit(feed, `set the password of user ${name}`);
@@ -69,6 +67,7 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
     const name = context.req.param("name");
     const { typed } = await context.req.json<{ typed: string }>();
     requireTypedName(typed, name, "user");
+    await fetchUsersToChange();
     const obstacles = await target.ask((admin) => deletionObstacles(admin, name, ownUser));
     if (obstacles.length > 0) throw new Failure(obstacles.join(" "), "Nothing was changed.");
     await target.ask((admin) => deleteUser(admin, name));
