@@ -3,6 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, beforeEach, describe, test } from "node:test";
+import kafkajs from "kafkajs";
 import { Admin } from "../../src/admin/admin.ts";
 import { BrokerLink } from "../../src/admin/client/broker-link.ts";
 import { recordPorts } from "../../src/admin/client/record-ports.ts";
@@ -179,6 +180,18 @@ describe("clients that stay connected", () => {
     });
   });
 
+  test("a client that has not reconnected since a restore does not undo a later deletion", async (t) => {
+    await cluster.createTopic("refunds");
+    const idle = await Admin.connect(cluster.bootstrapServers, "idle");
+    t.after(() => idle.close());
+    await cluster.restore(await cluster.snapshot());
+    await cluster.deleteTopic("refunds");
+    const back = await Admin.connect(cluster.bootstrapServers, "idle");
+    t.after(() => back.close());
+    await (await back.broker(1)).call(Apis.Metadata, { topics: [{ name: "refunds" }], allowAutoTopicCreation: true });
+    assert.deepEqual(await listTopics(cluster), ["orders"]);
+  });
+
   test("a failed wait names a consumer that was left running before the restore", async (t) => {
     const leftover = await Admin.connect(cluster.bootstrapServers, "worker");
     t.after(() => leftover.close());
@@ -235,6 +248,41 @@ describe("faults that are left over", () => {
     await (await cluster.leader("__transaction_state")).kill();
     await cluster.advance({ hours: 1 });
     await assert.rejects(transaction.end(true), /PRODUCER_FENCED/);
+  });
+
+  test("a kafkajs consumer whose fetchers all rejoin after a restore stays one member, and can disconnect", async () => {
+    const kafka = new kafkajs.Kafka({
+      ...{ clientId: "worker", brokers: cluster.brokerList },
+      ...{ logLevel: kafkajs.logLevel.NOTHING, connectionTimeout: 60_000 },
+    });
+    // No heartbeat comes due, and a second member would wait for the first until the test has timed out.
+    const times = { heartbeatInterval: 900_000, sessionTimeout: 1_000_000, rebalanceTimeout: 1_000_000 };
+    const consumer = kafka.consumer({
+      groupId: "billing",
+      maxWaitTimeInMs: 100,
+      retry: { initialRetryTime: 1 },
+      ...times,
+    });
+    const third = (event: "consumer.fetch" | "consumer.group_join"): Promise<void> => {
+      let count = 0;
+      return new Promise((resolve) => consumer.on(event, () => void (++count === 3 && resolve())));
+    };
+    // The handler keeps the fetchers of all three brokers waiting during the restore.
+    const [fetched, restored] = [third("consumer.fetch"), Promise.withResolvers<void>()];
+    await consumer.subscribe({ topic: "orders", fromBeginning: true });
+    await consumer.run({ autoCommit: false, eachMessage: () => restored.promise });
+    await fetched;
+    await cluster.restore(seeded);
+    // A restore causes this error if it moves the leaders back.
+    await cluster.fault({ type: "error", api: "Fetch", error: "NOT_LEADER_OR_FOLLOWER", topic: "orders", times: 1 });
+    // As on a busy machine, each fetcher starts to join before the first one has finished.
+    await cluster.fault({ type: "delay", api: "JoinGroup", ms: 100 });
+    const rejoined = third("consumer.group_join");
+    restored.resolve();
+    await rejoined;
+    await cluster.waitFor("group", { group: "billing", members: 1 });
+    await consumer.disconnect();
+    await cluster.healAll();
   });
 
   test("a restore and skipped time succeed during a network partition, which stays in effect", async () => {

@@ -115,7 +115,7 @@ test("the console, the commands and the embedded API access a cluster through sr
   const outerLayers = new Set(["cluster", "backup", "console", "learn", "embedded", "chaos", "cli"]);
   // These files name APIs to inject faults, or to intercept requests within a broker.
   const sendsNoRequests =
-    /^src\/(embedded\/faults|chaos\/traffic\/(acknowledgements|traffic)|cluster\/requests\/client-request|cluster\/in-process\/(client-connections|connected-clients|requests|returning-producers|revived-topics))\.ts$/;
+    /^src\/(embedded\/faults|chaos\/traffic\/(acknowledgements|traffic)|cluster\/requests\/client-request|cluster\/in-process\/(client-connections|connected-clients|rejoining-members|requests|returning-producers|revived-topics))\.ts$/;
   const wrong = production.filter(
     (path) =>
       outerLayers.has(layerOf(path)) &&

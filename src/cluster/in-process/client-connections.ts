@@ -22,7 +22,7 @@ interface Entry {
 /** The connections of applications to an in-process cluster. */
 export class ClientConnections {
   private readonly entries = new Map<ClientConnection, Entry>();
-  /** Ids of the clients whose broker has ended since the last restore. They are likely to reconnect. */
+  /** Ids of the clients that have lost a broker. An idle one may take long to reconnect. */
   private readonly cutOff = new Set<string>();
 
   onRequest(request: Request, timers: Timers): void {
@@ -45,10 +45,6 @@ export class ClientConnections {
       this.entries.delete(connection);
       this.cutOff.add(entry.clientId);
     }
-  }
-
-  onRestored(): void {
-    this.cutOff.clear();
   }
 
   /** Returns the ids of the clients that have not disconnected by themselves. */

@@ -7,6 +7,7 @@ import type { Request } from "../../core/server/front/request.ts";
 import type { RequestInterceptor } from "../../core/server/front/request-faults.ts";
 import { IssuedSchemas } from "../../registry/issued-schemas.ts";
 import { ClientConnections } from "./client-connections.ts";
+import { RejoiningMembers } from "./rejoining-members.ts";
 import { isRequestFor, RETRY_MS, withCommitErrors, withResponseHook } from "./requests.ts";
 import { type Adopt, ReturningProducers } from "./returning-producers.ts";
 import { RevivedTopics, type TopicAccess } from "./revived-topics.ts";
@@ -33,10 +34,7 @@ export class ConnectedClients {
   readonly schemas = new IssuedSchemas();
   readonly connections = new ClientConnections();
   readonly topics: RevivedTopics;
-  /** Called once for each member that is still running after a restore has removed it from its group. */
-  onMemberReturned = (_group: string, _clientId: string): void => undefined;
-  /** Ids of the members that restores have removed, and that have sent no request since. */
-  readonly formerMembers = new Set<string>();
+  readonly members = new RejoiningMembers();
   /** Whether a restore or skipped time may have deleted groups whose consumers are still running. */
   mayHaveLostGroups = false;
   private readonly staticMembers = new StaticMembers();
@@ -62,8 +60,8 @@ export class ConnectedClients {
   interceptor(faults: RequestInterceptor, timers: Timers, replicas: () => ReplicaManager): RequestInterceptor {
     const admit = (request: Request, proceed: (request: Request) => void): void => {
       if (!this.mustWait(request)) {
-        this.noteReturn(request);
-        this.topics.admit(this.withRejoin(this.producers.admit(request, replicas())), proceed, timers);
+        const admitted = this.members.admit(request);
+        if (admitted) this.topics.admit(this.withRejoin(this.producers.admit(admitted, replicas())), proceed, timers);
       } else if (request.connection.isOpen) {
         request.connection.holdRequests();
         timers.schedule(RETRY_MS, { onTimer: () => admit(request, proceed) });
@@ -85,11 +83,6 @@ export class ConnectedClients {
     if (STATEFUL_APIS.has(request.api.key)) return this.isHolding || this.producers.mustWait(request);
     // A client that learned about only the first brokers to start would stall if these were killed.
     return (this.isHolding && !isOwnRequest(request)) || this.topics.mustWait(request);
-  }
-
-  private noteReturn({ body, clientId }: Request): void {
-    const { groupId = "", memberId = "" } = body as { groupId?: string; memberId?: string };
-    if (this.formerMembers.delete(memberId)) this.onMemberReturned(groupId, clientId ?? "");
   }
 
   /**

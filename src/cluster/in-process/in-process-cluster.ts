@@ -113,7 +113,7 @@ export class InProcessCluster implements RunningCluster {
 
   /** Sets the function to call when a consumer returns to its group after a restore. */
   onMemberReturned(listener: (group: string, clientId: string) => void): void {
-    this.parts.clients.onMemberReturned = listener;
+    this.parts.clients.members.onReturned = listener;
   }
 
   private async tryDelete(topic: string): Promise<void> {

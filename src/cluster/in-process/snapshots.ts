@@ -107,7 +107,7 @@ export class Restorer {
     await powerCuts;
     const before = latestImage(brokers);
     this.credentials = before?.scram ?? this.credentials;
-    for (const id of [...groupMembers(brokers).values()].flat()) clients.formerMembers.add(id);
+    clients.members.onRemoved([...groupMembers(brokers).values()].flat());
     // A restart that was in progress may start its broker again, which must not run while its disk is replaced.
     do {
       for (const broker of brokers) {
@@ -120,7 +120,6 @@ export class Restorer {
     } while (brokers.some(({ isUp }) => isUp));
     clients.schemas.onRestored();
     clients.topics.onRestored(snapshot.image, before?.topics.byName.keys() ?? []);
-    clients.connections.onRestored();
     this.parts.requireNotStopped();
     shared.clock.skips = snapshot.skips;
     powerLosses.clear();
