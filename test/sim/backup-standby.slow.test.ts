@@ -199,6 +199,20 @@ test("an incomplete or unreadable moment is not promoted unasked, and leaves the
   assert.equal((await promote(rounds, machine, { at: takenAt })).round, 1);
 });
 
+test("--at in an outage of the writer names the last moment, and promotes nothing", async () => {
+  const rounds = await RoundsScene.start();
+  const { takenAt } = await rounds.base();
+  const machine = await newMachine(rounds);
+  await followUpTo(machine, 1);
+  await rounds.scene.simulated.pass(120_000);
+  await rounds.round(true);
+  await assert.rejects(promote(rounds, machine, { at: takenAt + 100_000 }), {
+    message: /has a gap/,
+    advice: new RegExp(`before it is ${momentText(takenAt)}`),
+  });
+  assert.equal((await promote(rounds, machine, { at: takenAt + 60_000 })).takenAt, takenAt);
+});
+
 test("a moment without its users is promoted only with new ones or --allow-incomplete, like a restore", async () => {
   const users = parseScramArguments(["SCRAM-SHA-512=[name=admin,password=new]"]);
   for (const accepted of [{ users }, { allowIncomplete: true }]) {

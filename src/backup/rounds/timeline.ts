@@ -121,6 +121,15 @@ export class Timeline {
     throw new Damage(roundName(next), "foreign");
   }
 
+  /** Throws a `Failure` if `at` lies so long after the moment that was found for it that `run` had an outage. */
+  requireNoOutage(takenAt: number, at = takenAt): void {
+    if (!isOutage(at - takenAt, this.head.round?.intervalMs ?? 0)) return;
+    throw new Failure(
+      `The backup has a gap at ${momentText(at)}: \`holdfast backup run\` stored no complete moment then.`,
+      `The last moment before it is ${momentText(takenAt)}. Choose it with --at.`,
+    );
+  }
+
   /** Adds the last good moment to a `Damage`. Returns any other error unchanged. */
   async explain(error: unknown): Promise<unknown> {
     if (!(error instanceof Damage) || this.chains.length === 0) return error;

@@ -135,6 +135,7 @@ async function chooseMoment(
   reached: Standby["reached"],
 ): Promise<Stored<Round>> {
   const round = await chosenRound(timeline, options);
+  timeline.requireNoOutage(round.takenAt, options.at);
   if (options.at === undefined && reached !== null && keyOfRound(reached) > keyOfRound(round)) {
     throw new Failure(
       `This standby is at ${momentText(reached.takenAt)}, but ${timeline.rounds.repository.store.location} lacks the rounds after ${momentText(round.takenAt)}.`,

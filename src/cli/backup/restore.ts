@@ -29,6 +29,7 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     "Restored",
     async (backup) => {
       requirePast(backup, options);
+      if (backup.manifest.isBase) timeline.requireNoOutage(backup.manifest.takenAt, options.at);
       if (!options.allowIncomplete) requireComplete(timeline, backup, options);
       announce(timeline, backup, options);
       return [backup, await target.write(backup)] as const;

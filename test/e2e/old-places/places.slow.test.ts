@@ -111,3 +111,14 @@ test("an import names a backup that has left no trace, and does not restore an e
   assert.equal(code, 1);
   assert.match(stderr, new RegExp(`backup 3.*${new Date(list.backups[0].takenAt).toISOString()}`, "s"));
 });
+
+test("restore --at after the end of a continuous backup names the last moment, and restores nothing", async () => {
+  const { place, continuous } = recordingOf("86ed7544");
+  const lastMs = continuous?.promoted.takenAt ?? assert.fail();
+  await using site = siteWith({ place });
+  const at = new Date(lastMs + 600_000).toISOString();
+  const restore = site.start("backup", "restore", site.place, "--at", at, ...(await site.config("restored")));
+  const { code, stderr } = await restore.ended;
+  assert.equal(code, 1);
+  assert.match(stderr, new RegExp(`has a gap at ${at}.*before it is ${new Date(lastMs).toISOString()}`, "s"));
+});
