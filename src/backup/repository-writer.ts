@@ -169,8 +169,7 @@ export class RepositoryWriter {
     }
     await this.removeObjects(swept.map(manifestName));
     for (const [name, size] of await unusedRounds(timeline, swept)) unused.set(name, size);
-    const summaries = timeline.chains.flatMap(({ base }) => (swept.includes(base) ? chainName(base) : []));
-    await this.removeObjects([...[...unused.keys()].flatMap((name) => files.filesOf(name)), ...summaries]);
+    await this.removeObjects([...[...unused.keys()].flatMap((name) => files.filesOf(name)), ...swept.map(chainName)]);
     const bytes = [...unused.values()].reduce((sum, size) => sum + size, 0);
     if (swept.length > 0) isRecorded = (await fits(repository.catalogue.record(facts, swept))) || isRecorded;
     if (this.unnamedBefore !== null) {

@@ -18,12 +18,6 @@ export interface Choice {
   readonly topic?: readonly string[];
 }
 
-/** A backup, or a moment that builds on it. */
-interface Found {
-  readonly id: number;
-  readonly takenAt: number;
-}
-
 /** Opens the backup or moment that `choice` names. Without an id or a time, that is the newest, even if it is incomplete. */
 export async function openChosen(timeline: Timeline, choice: Choice): Promise<Backup> {
   const { rounds, head, chains } = timeline;
@@ -34,9 +28,8 @@ export async function openChosen(timeline: Timeline, choice: Choice): Promise<Ba
   const newest = at === undefined ? await backupAfterRounds(timeline, choice) : null;
   if (newest !== null) return Backup.open(store, newest, topic);
   const round = await lastRound(timeline, choice);
-  const backup = at === undefined ? null : await backupBetween(timeline, round, at, choice);
-  requireNotRemoved(timeline, backup ?? (round && { id: round.chain.base, takenAt: round.takenAt }), at);
-  if (backup !== null) return Backup.open(store, backup.id, topic);
+  const nearer = at === undefined ? null : await backupBetween(timeline, round, at, choice);
+  if (nearer !== null) return Backup.open(store, nearer, topic);
   if (round === null) throw noMoment(timeline, choice);
   const moment = await Moment.of(rounds, await foundationOf(rounds, round), topic);
   requireRestorable(moment.image);
@@ -47,7 +40,7 @@ export async function openChosen(timeline: Timeline, choice: Choice): Promise<Ba
 export async function chosenRound(timeline: Timeline, choice: Choice): Promise<Stored<Round>> {
   const round = await lastRound(timeline, choice);
   if (round === null) throw noMoment(timeline, choice);
-  requireNotRemoved(timeline, { id: round.chain.base, takenAt: round.takenAt }, choice.at);
+  if (choice.at !== undefined) await backupBetween(timeline, round, choice.at, null);
   return round;
 }
 
@@ -59,9 +52,8 @@ function lastRound(timeline: Timeline, { at, allowIncomplete }: Choice): Promise
 async function backupAfterRounds({ catalogue, chains, rounds }: Timeline, choice: Choice): Promise<number | null> {
   const chain = chains.at(-1);
   if (chain === undefined) return null;
-  for (const entry of liveIn(catalogue)
-    .filter(({ id }) => id > chain.base)
-    .reverse()) {
+  for (const entry of liveIn(catalogue).reverse()) {
+    if (entry.id <= chain.base) break;
     const manifest = await rounds.repository.manifest(entry.id);
     const { after, takenAt = MAX_TIME_MS } = manifest ?? entry;
     const { to } = chain.spans[chain.spans.length - 1];
@@ -77,57 +69,39 @@ async function backupAfterRounds({ catalogue, chains, rounds }: Timeline, choice
   return null;
 }
 
-/** Returns the last backup that is nearer to `at` than a round; null if there is none. */
+/**
+ * Returns the id of the last backup that is nearer to `at` than a round; null if there is none, or without a `choice`.
+ * Throws a `Failure` if one that is lost or removed may be nearer still.
+ */
 async function backupBetween(
-  timeline: Timeline,
+  { catalogue, rounds, spans }: Timeline,
   round: Round | null,
   at: number,
-  choice: Choice,
-): Promise<Found | null> {
-  let found: Found | null = null;
-  let lost: number | null = null;
-  let isPast = false;
-  for (const entry of liveIn(timeline.catalogue).filter(({ id }) => id > (round?.chain.base ?? 0))) {
-    const manifest = await timeline.rounds.repository.manifest(entry.id);
-    const { id, takenAt = at } = manifest ?? entry;
+  choice: Choice | null,
+): Promise<number | null> {
+  const live = new Map(liveIn(catalogue).map((entry) => [entry.id, entry]));
+  let [found, foundMs, gap, isPast] = [null as number | null, round?.takenAt ?? 0, "", false];
+  for (let id = (round?.chain.base ?? 0) + 1; id < nextIdIn(catalogue); id++) {
+    const entry = live.get(id);
+    if (entry === undefined) {
+      // An import knows nothing of a backup that has left no trace.
+      const { from = 0, to = MAX_TIME_MS, last = id } = removalOf(catalogue, id) ?? {};
+      if (!isPast && foundMs > 0 && from <= at && to > foundMs)
+        gap = `The moment before ${momentText(at)} may be one of backup ${id}, which is no longer there.`;
+      id = last;
+      continue;
+    }
+    const manifest = await rounds.repository.manifest(id);
+    const { takenAt = at } = manifest ?? entry;
     // A backup that follows one from after `at` is later too, whatever its clock said.
     isPast ||= takenAt > at;
-    if (takenAt <= (round?.takenAt ?? 0) || (isPast && manifest?.takenAt !== at)) continue;
-    if (manifest === null) lost = id;
-    else if (choice.allowIncomplete || flawOf(manifest) === null) [found, lost] = [{ id, takenAt }, null];
+    if (choice === null || takenAt <= (round?.takenAt ?? 0) || (isPast && manifest?.takenAt !== at)) continue;
+    if (manifest === null) gap = `${manifestName(id)} is damaged or missing.`;
+    else if (choice.allowIncomplete || flawOf(manifest) === null) [found, foundMs, gap] = [id, takenAt, ""];
   }
-  if (lost !== null)
-    requireNear(timeline, (found ?? round)?.takenAt, at, `${manifestName(lost)} is damaged or missing.`);
-  return found;
-}
-
-/** Throws a `Failure` if the backup after the one that was found has been removed, and may have had a nearer moment. */
-function requireNotRemoved(timeline: Timeline, found: Found | null, at: number | undefined): void {
-  if (found === null || at === undefined) return;
-  const { catalogue } = timeline;
-  const live = new Set(liveIn(catalogue).map(({ id }) => id));
-  for (const id of [found.id, ...live].filter((each) => each >= found.id).map((each) => each + 1)) {
-    if (live.has(id) || id >= nextIdIn(catalogue)) continue;
-    // An import knows nothing of a backup that is gone, except that it precedes the next.
-    const { from = 0, to = MAX_TIME_MS } = removalOf(catalogue, id) ?? {};
-    const isBeyond = catalogue.backups.some(
-      (each) => each.id < id && each.id > found.id && (each.takenAt ?? each.chain?.spans[0].from ?? 0) > at,
-    );
-    if (from <= at && to > found.takenAt && !isBeyond)
-      requireNear(
-        timeline,
-        found.takenAt,
-        at,
-        `The moment before ${momentText(at)} may be one of backup ${id}, which is no longer there.`,
-      );
-  }
-}
-
-/** Reports a gap, unless `at` is the exact time of the moment that was found, or rounds surround it. */
-function requireNear({ spans }: Timeline, foundMs: number | undefined, at: number, gap: string): void {
-  if (foundMs === undefined) throw new Failure(gap, "No earlier moment is known to be good.");
-  if (foundMs === at || spans.some(({ from, to }) => from <= foundMs && at <= to)) return;
-  throw new Failure(gap, `The last good moment before it is ${momentText(foundMs)}. Choose it with --at.`);
+  if (gap === "" || foundMs === at || spans.some(({ from, to }) => from <= foundMs && at <= to)) return found;
+  const advice = `The last good moment before it is ${momentText(foundMs)}. Choose it with --at.`;
+  throw new Failure(gap, foundMs === 0 ? "No earlier moment is known to be good." : advice);
 }
 
 function noMoment({ rounds }: Timeline, { at }: Choice): Failure {

@@ -46,27 +46,35 @@ export class Presence {
   readonly unneeded: Damage[] = [];
   private readonly rounds: RoundStore;
   private readonly known: KnownRounds | null;
+  private readonly onRead: ((bytes: number) => void) | null;
+  private readonly limit: number;
+  /** What is wrong with each of the backups' objects that has been read. */
+  private readonly read = new Map<string, Promise<Damage[]>>();
   private readonly listings = new Map<string, Map<string, number>>();
 
   /**
    * With `known`, each round that it lacks is read once and added, and must belong to its successor. Otherwise only the
-   * chain's summary is compared with the listings.
+   * chain's summary is compared with the listings. With `onRead`, it trusts no listing, and reads every object.
    */
-  constructor(rounds: RoundStore, known: KnownRounds | null = null) {
+  constructor(rounds: RoundStore, known: KnownRounds | null = null, onRead: Presence["onRead"] = null) {
+    this.onRead = onRead;
+    this.limit = onRead === null ? MAX_FOUND : Number.POSITIVE_INFINITY;
     this.rounds = rounds;
     this.known = known;
   }
 
   /** Returns the objects that a backup lacks. */
   async missingInBackup(manifest: Manifest): Promise<Damage[]> {
-    const found: Damage[] = [];
     const sizes = await this.listing(OBJECTS);
-    for (const object of objectsOf(manifest)) {
+    let count = 0;
+    const found = await inParallel(objectsOf(manifest), this.rounds.repository.store.lanes ?? 1, async (object) => {
       const name = objectName(object);
-      if (found.length < MAX_FOUND && sizes.get(name) !== object.bytes)
-        found.push(...(await this.confirm(name, object)));
-    }
-    return found;
+      if (count >= this.limit || sizes.get(name) === object.bytes) return [];
+      const damage = await this.read.getOrInsertComputed(name, () => this.confirm(name, object));
+      count += damage.length;
+      return damage;
+    });
+    return found.flat();
   }
 
   /** Returns the objects that a chain's moments lack: first those of its base, and then the rounds in order. */
@@ -79,7 +87,7 @@ export class Presence {
         : [new Damage(manifestName(chain.base), base === null ? "damaged or missing" : "foreign")];
     if (base !== null && inBase[0]?.object === objectName(base.metadata)) this.unneeded.push(...inBase.splice(0, 1));
     const inRounds: Damage[] = [];
-    for (let from = chain.first; from <= chain.last && inRounds.length < MAX_FOUND;) {
+    for (let from = chain.first; from <= chain.last && inRounds.length < this.limit;) {
       const to = Math.min(chain.last + 1, from - (from % ROUNDS_PER_FOLDER) + ROUNDS_PER_FOLDER);
       inRounds.push(...(await this.missingInFolder(chain, from, to)));
       from = to;
@@ -133,15 +141,15 @@ export class Presence {
       const read = await this.rounds.find(position);
       if (read instanceof Damage) return [read];
       if (read.hash !== (round ?? read).hash) return [new Damage(roundName(position), "foreign")];
+      this.onRead?.(read.body.length);
       round = { bytes, hash: read.hash, previous: read.previous, parts: read.parts };
       this.known?.set(number, round);
     }
-    const found: Damage[] = [];
-    for (const part of round.parts) {
+    const found = await inParallel(round.parts, this.rounds.repository.store.lanes ?? 1, async (part) => {
       const name = partName(position, part);
-      if (sizes.get(name) !== part.bytes) found.push(...(await this.confirm(name, part)));
-    }
-    return found;
+      return sizes.get(name) === part.bytes ? [] : this.confirm(name, part);
+    });
+    return found.flat();
   }
 
   /** A listing may be behind, so only a read shows that an object is missing. */
@@ -149,6 +157,7 @@ export class Presence {
     this.requests++;
     try {
       await this.rounds.repository.read(object, "", name);
+      this.onRead?.(object.bytes);
       return [];
     } catch (error) {
       if (error instanceof Damage) return [error];
@@ -157,7 +166,7 @@ export class Presence {
   }
 
   private async listing(folder: string): Promise<Map<string, number>> {
-    const listed = this.listings.get(folder);
+    const listed = this.onRead === null ? this.listings.get(folder) : new Map();
     if (listed !== undefined) return listed;
     const { store } = this.rounds.repository;
     const sizes = folder === OBJECTS ? (await ObjectFiles.list(store)).sizes : await store.list(folder);

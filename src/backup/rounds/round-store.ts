@@ -75,9 +75,8 @@ export class RoundStore {
     for (let number = last; recorded && number >= Math.max(first, last - ROUNDS_PER_FOLDER); number--)
       known.set(roundName(positionIn(recorded, number)), positionIn(recorded, number));
     for (let [at, highest] = [last, last]; at <= highest + 2 * ROUNDS_PER_FOLDER; at += ROUNDS_PER_FOLDER) {
-      for (const position of [...(await store.list(roundFolder(at))).keys()].flatMap(
-        (name) => positionOf(name) ?? [],
-      )) {
+      const names = [...(await store.list(roundFolder(at))).keys()];
+      for (const position of names.flatMap((name) => positionOf(name) ?? [])) {
         known.set(roundName(position), position);
         highest = Math.max(highest, position.number);
       }
