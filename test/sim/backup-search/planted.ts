@@ -134,7 +134,11 @@ export const PLANTED: readonly PlantedFault[] = [
       loss: "alive",
     },
     found: /different cluster ids/,
-    plant: () => returning(RoundStore, "isConditional", Promise.resolve(true)),
+    plant: () =>
+      combineRemovals([
+        returning(RoundStore, "isConditional", Promise.resolve(true)),
+        returning(RoundStore, "separateMark", Promise.resolve(null)),
+      ]),
   },
   {
     what: "a removal must write first, so a full place cannot be freed",
