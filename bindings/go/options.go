@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -69,7 +70,9 @@ func convert(value, result any) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, result)
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber() // A float64 would round a large integer.
+	return decoder.Decode(result)
 }
 
 func nameOf(topic any) string {

@@ -1,3 +1,4 @@
+import { toExactJson } from "../core/base/exact-json.ts";
 import { CODE_BY_EXIT_CODE, ExitCode, Failure, messageOf } from "../runtime/failure.ts";
 
 /**
@@ -75,9 +76,10 @@ export function shortened(text: string, length: number): string {
 function valueText(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value === "function") return "a function";
-  if (typeof value === "bigint") return `${value}n`;
+  // A larger bigint may come from JSON, where it had no suffix.
+  if (typeof value === "bigint" && Number.isSafeInteger(Number(value))) return `${value}n`;
   try {
-    return typeof value === "object" && value !== null ? String(JSON.stringify(value)) : String(value);
+    return typeof value === "object" && value !== null ? String(toExactJson(value)) : String(value);
   } catch (error) {
     if (error instanceof RangeError) return "a value that is too large or too deeply nested to show";
     return `something that JSON cannot show (${messageOf(error)})`;

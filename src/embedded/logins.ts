@@ -5,6 +5,7 @@ import { TOKEN_PROBLEMS, type TokenProblem } from "../cluster/security/oauth-cli
 import type { TokenIssuer } from "../cluster/security/token-issuer.ts";
 import { HoldfastError } from "./error.ts";
 import { type ExpiredEndpoint, openExpiredEndpoint } from "./expired-endpoint.ts";
+import { requireExactIntegers } from "./json-values.ts";
 import { invalidValue, isPlainObject } from "./options.ts";
 
 /**
@@ -123,6 +124,7 @@ export class Logins {
     checkLifetime(lifetimeSeconds);
     if (claims !== undefined && !isPlainObject(claims))
       throw invalidValue("`claims`", claims, 'an object such as { scope: "orders" }', "INVALID_ARGUMENT");
+    requireExactIntegers("claims", claims);
     return issuer.issue({ user, problem, lifetimeSeconds, claims });
   }
 

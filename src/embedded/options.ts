@@ -5,6 +5,7 @@ import { isPlacementChoice, PLACEMENT_CHOICES, type PlacementChoice } from "../c
 import type { ClusterPlan } from "../cluster/plan.ts";
 import type { ReplacedBroker } from "../cluster/replacement.ts";
 import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.ts";
+import { mayBeRounded } from "../core/base/exact-json.ts";
 import { Failure, messageOf } from "../runtime/failure.ts";
 import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.ts";
 import type { SecureOptions } from "./secure-options.ts";
@@ -451,7 +452,8 @@ export function checkStrings(
   if (!isPlainObject(given)) throw invalidValue(subject, given, "an object with strings as values", code);
   for (const [name, value] of Object.entries(given)) {
     if (typeof value === "string") continue;
-    const example = ["number", "bigint", "boolean"].includes(typeof value) ? `, such as "${value}"` : "";
+    const isExact = ["number", "bigint", "boolean"].includes(typeof value) && !mayBeRounded(value);
+    const example = isExact ? `, such as "${value}"` : "";
     throw invalidValue(`${subject}, for ${name},`, value, `a string${example}`, code);
   }
   return given as Record<string, string>;

@@ -11,6 +11,7 @@ interface RecordData {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
+  readonly exactTimestamp?: string;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headerList: readonly { readonly key: string; readonly value: Uint8Array | null }[];
@@ -38,7 +39,8 @@ export function recordLine(record: RecordData): string {
 
 /** Returns the record's data with text in place of bytes. Headers become a list only if a key repeats. */
 function readable(record: RecordData) {
-  const { topic, partition, offset, timestamp, key, value, headerList } = record;
+  const { topic, partition, offset, key, value, headerList } = record;
+  const timestamp = record.exactTimestamp ?? record.timestamp;
   const { decodedKey = bytesText(key), decodedValue = bytesText(value) } = DECODED.get(record) ?? {};
   const pairs = headerList.map((header) => [header.key, bytesText(header.value)] as const);
   const headers = new Map(pairs).size === pairs.length ? Object.fromEntries(pairs) : pairs;

@@ -1,4 +1,3 @@
-import { inspect } from "node:util";
 import type { Admin } from "../admin/admin.ts";
 import { recordPorts } from "../admin/client/record-ports.ts";
 import { committedEnds } from "../admin/records/committed-ends.ts";
@@ -12,10 +11,13 @@ import type { RecordEncoder } from "../admin/registry/record-encoder.ts";
 import type { RegistryAccess } from "../admin/registry/registry-access.ts";
 import { topicConfigs } from "../admin/topics/topic-configs.ts";
 import { describeTopics } from "../admin/topics/topics.ts";
+import { toExactJson } from "../core/base/exact-json.ts";
 import { partitionForKey } from "../core/base/partitioner.ts";
 import { nameOf } from "../core/base/topic-partition.ts";
 import type { RecordInput } from "../core/protocol/records/builder.ts";
+import { quoteLongNumbers } from "../schemas/json-text.ts";
 import { HoldfastError, withHoldfastErrors } from "./error.ts";
+import { requireExactIntegers, requireJson } from "./json-values.ts";
 import { invalidValue, isPlainObject } from "./options.ts";
 import { DECODED, READABLE } from "./record-text.ts";
 
@@ -31,7 +33,10 @@ export interface NewHeader {
   readonly value: string | Uint8Array | null;
 }
 
-/** A record to produce. If its value is an object, the object is written as JSON. */
+/**
+ * A record to produce. If its value is an object, the object is written as JSON. An integer beyond 2^53 must be a
+ * bigint there, which is written with all its digits.
+ */
 export interface NewRecord {
   readonly value: string | Uint8Array | object | null;
   readonly key?: string | Uint8Array | null;
@@ -53,6 +58,8 @@ export interface TopicRecord {
   readonly offset: number;
   /** Timestamp, in ms since 1970. */
   readonly timestamp: number;
+  /** All digits of a timestamp beyond 2^53, such as one in ns, which `timestamp` can only approximate. */
+  readonly exactTimestamp?: string;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   /** The last value of each header. */
@@ -61,7 +68,10 @@ export interface TopicRecord {
   readonly headerList: readonly RecordHeader[];
   /** Returns the value as a string, or null for a tombstone. */
   text(): string | null;
-  /** Returns the value decoded with its schema from the registry or, if it has none, parsed as JSON. */
+  /**
+   * Returns the value decoded with its schema from the registry or, if it has none, parsed as JSON. Integers beyond
+   * 2^53 are strings, so that they keep all their digits.
+   */
   json<T = unknown>(): T;
   /** Like `json`, for the key. */
   keyJson<T = unknown>(): T;
@@ -146,6 +156,8 @@ export async function produceRecords(
     throw invalidValue("`transaction`", ending, '"commit" or "abort"', "INVALID_ARGUMENT");
   records.forEach((record, at) => {
     if (typeof record !== "object" || record === null) return;
+    for (const field of ["key", "value", "headers"] as const)
+      requireExactIntegers(`records[${at}].${field}`, record[field]);
     if (schemas.schema !== undefined) requireJson(`records[${at}].value`, record.value);
     if (schemas.keySchema !== undefined) requireJson(`records[${at}].key`, record.key);
   });
@@ -224,22 +236,6 @@ async function encoderFor(registry: RegistryAccess | undefined, schemas: Produce
   return (await import("../admin/registry/record-encoder.ts")).recordEncoder(registry, schemas);
 }
 
-/** Rejects what `JSON.stringify` would turn into another value, which the schema might then accept. */
-function requireJson(place: string, data: unknown): void {
-  if (data instanceof Uint8Array) return;
-  JSON.stringify(data, function (this: Record<string, unknown>, name, value) {
-    const given = this[name];
-    const isNumber = typeof given === "bigint" || (typeof given === "number" && !Number.isFinite(given));
-    if (!isNumber && !(given instanceof Uint8Array)) return value;
-    const [kind, text] = isNumber ? [inspect(given), given] : ["bytes", "0x00ff"];
-    const what = name === "" ? `\`${place}\`` : `The field \`${name}\` of \`${place}\``;
-    throw new HoldfastError(
-      "INVALID_ARGUMENT",
-      `${what} is ${kind}, which JSON cannot represent. Send a string such as "${text}".`,
-    );
-  });
-}
-
 function toRecordInput(
   record: string | NewRecord,
   index: number,
@@ -281,7 +277,7 @@ export function listHeaders(path: string, headers: unknown): { key: string; valu
 
 function toBytes(value: string | Uint8Array | object): Uint8Array {
   if (value instanceof Uint8Array) return value;
-  return new TextEncoder().encode(typeof value === "string" ? value : JSON.stringify(value));
+  return new TextEncoder().encode(typeof value === "string" ? value : toExactJson(value));
 }
 
 /** Returns the records of a topic, ordered by partition and offset. */
@@ -313,7 +309,7 @@ export async function readRecords(
 
 /** Converts a fetched record. Copies its bytes, because their buffer is reused. */
 export function topicRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "decode">): TopicRecord {
-  const { topic, partition, offset, timestamp } = fetched;
+  const { topic, partition, offset, timestamp, exactTimestamp } = fetched;
   const decoded = decoder?.decode(fetched) ?? {};
   const [key, value] = [fetched.key?.slice() ?? null, fetched.value?.slice() ?? null];
   const headerList = fetched.headers.map((each) => ({
@@ -324,6 +320,7 @@ export function topicRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "
   const place = `at offset ${offset} of ${topic}-${partition}`;
   const record: TopicRecord = {
     ...{ topic, partition, offset, timestamp, key, value, headers, headerList },
+    ...(exactTimestamp ? { exactTimestamp } : {}),
     text: () => toText(value),
     json: <T>(): T => parseJson(decoded.value ?? toText(value), `value ${place}`, decoded.problem) as T,
     keyJson: <T>(): T => parseJson(decoded.key ?? toText(key), `key ${place}`, decoded.problem) as T,
@@ -341,8 +338,11 @@ export function decodedFields(record: TopicRecord): object {
 
 /** Parses JSON. If that fails because the data could not be decoded, the error gives `problem` as the reason. */
 function parseJson(text: string | null, subject: string, problem: string | undefined): unknown {
+  if (text === null) return null;
   try {
-    return JSON.parse(text ?? "null");
+    // Only the original text gives errors with the right position.
+    JSON.parse(text);
+    return JSON.parse(quoteLongNumbers(text));
   } catch (cause) {
     throw new SyntaxError(problem ?? `The ${subject} is not JSON: ${(cause as Error).message}`, { cause });
   }

@@ -102,6 +102,26 @@ test("a wait for records names aborted records, an open transaction and its kill
   assert.match(await failure(), new RegExp(`"tx" is still open.* Broker ${coordinator.id} was its coordinator`));
 });
 
+test("a wait for records says that retention or compaction deletes records", async () => {
+  const prices = { name: "prices", configs: { "cleanup.policy": "compact" } };
+  await using cluster = await Holdfast.start({ brokers: 1, topics: ["orders:5", prices] });
+  const failure = (topic: string, partition?: number) =>
+    messageOf(cluster.waitFor("record", { topic, ...(partition && { partition }), where: () => false }, 1));
+  await cluster.produce(
+    "orders",
+    [0, 0, 1, 2, 3].map((partition) => ({ value: "tea", partition })),
+  );
+  assert.doesNotMatch(await failure("orders"), /deleted/);
+  await cluster.advance({ days: 8 });
+  assert.match(
+    await failure("orders"),
+    /^The records before orders-0@2, orders-1@1, orders-2@1, and others in 1 more partition, were deleted, by retention/m,
+  );
+  assert.match(await failure("orders", 3), /^The records before orders-3@1 were deleted/m);
+  assert.doesNotMatch(await failure("orders", 4), /deleted/);
+  assert.match(await failure("prices"), /^prices is compacted, so a record may have been deleted/m);
+});
+
 test("other calls name the test's faults, and end before the test does", async () => {
   await using cluster = await Holdfast.start({ topics: ["orders"] });
   await cluster.powerLoss([1, 2]);

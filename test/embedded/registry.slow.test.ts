@@ -27,7 +27,6 @@ test("records are encoded and decoded through registryUrl, which outlasts each b
   });
   for (const [id, message] of [
     [Number.NaN, /^The field `id` of `records\[0\].value` is NaN, .* such as "NaN"\.$/],
-    [1n, /is 1n, .* such as "1"\.$/],
     [Buffer.of(1), /is bytes, .* such as "0x00ff"\.$/],
   ] as const)
     await assert.rejects(cluster.produce("orders", [{ value: { id } }], schemas), {

@@ -11,7 +11,8 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { unescape as decodePercent } from "node:querystring";
-import { SignJWT, UnsecuredJWT } from "jose";
+import { CompactSign } from "jose";
+import { toExactJson } from "../../core/base/exact-json.ts";
 import { constantTimeEquals } from "../../core/protocol/sasl/constant-time.ts";
 import { clearTimeout, setTimeout, wallMs } from "../../runtime/time/real-time.ts";
 import { AUDIENCE, issuerUrls, type TokenProblem } from "./oauth-clients.ts";
@@ -121,12 +122,16 @@ export class TokenIssuer {
       jti: randomUUID(),
       ...claims,
     };
-    const payload = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null));
-    if (problem === "unsigned-token") return new UnsecuredJWT(payload).encode();
+    // The JWT classes of jose cannot write a bigint.
+    const payload = Buffer.from(
+      toExactJson(Object.fromEntries(Object.entries(all).filter(([, each]) => each !== null))),
+    );
+    if (problem === "unsigned-token")
+      return `${Buffer.from('{"alg":"none"}').toString("base64url")}.${payload.toString("base64url")}.`;
     const current = this.keys[this.keys.length - 1];
     const { id } = problem === "unknown-key" ? this.foreignKey : current;
     const { key } = problem === "unknown-key" || problem === "wrong-signature" ? this.foreignKey : current;
-    return new SignJWT(payload).setProtectedHeader({ alg: ALGORITHM, kid: id, typ: "JWT" }).sign(key);
+    return new CompactSign(payload).setProtectedHeader({ alg: ALGORITHM, kid: id, typ: "JWT" }).sign(key);
   }
 
   /** Signs all later tokens with a new key. The previous keys stay published, unless `retires` is true. */

@@ -1,3 +1,4 @@
+import { parseExactJson, toExactJson } from "../../core/base/exact-json.ts";
 import { messageOf } from "../../runtime/failure.ts";
 import { asHoldfastError, formatValue, HoldfastError, shortened } from "../error.ts";
 import { Holdfast } from "../holdfast.ts";
@@ -17,9 +18,11 @@ const MAX_ERROR_LENGTH = 10_000;
 /** Maximum nesting of parameters. Code that formats or converts a value is recursive. */
 const MAX_DEPTH = 100;
 /** The id of a request, if only `jsonrpc` and `method` precede it. */
-const LEADING_ID = /^\s*\{(?:\s*"(?:jsonrpc|method)"\s*:\s*"[\w.]*"\s*,)*\s*"id"\s*:\s*(0|[1-9]\d{0,14}|"[\w.-]*")\s*,/;
+const LEADING_ID = /^\s*\{(?:\s*"(?:jsonrpc|method)"\s*:\s*"[\w.]*"\s*,)*\s*"id"\s*:\s*(0|[1-9]\d*|"[\w.-]*")\s*,/;
+/** Parameters for which callers pass their largest integer to mean "no limit". */
+const LIMIT = /Ms$|^times$/;
 
-type Id = string | number | null;
+type Id = string | number | bigint | null;
 
 /** A message that does not reach the embedded API. */
 class RpcError extends HoldfastError {
@@ -70,7 +73,8 @@ export class ControlSession {
   private skipLine(start: string): void {
     this.unfinished = null;
     const text = `The line has more than ${this.maxLineLength} characters. Send the records in several requests.`;
-    this.send(errorLine(JSON.parse(LEADING_ID.exec(start)?.[1] ?? "null"), new RpcError(RpcCode.request, text)));
+    const id = parseExactJson(LEADING_ID.exec(start)?.[1] ?? "null") as Id;
+    this.send(errorLine(id, new RpcError(RpcCode.request, text)));
   }
 
   /** Handles one line of input. Resolves once its response, if any, is sent. */
@@ -79,7 +83,7 @@ export class ControlSession {
     if (text === "") return;
     let message: unknown;
     try {
-      message = JSON.parse(text);
+      message = parseExactJson(text);
     } catch {
       // V8's message has an excerpt, which could show a password.
       return this.send(errorLine(null, new RpcError(RpcCode.parse, "Invalid JSON. Send one message per line.")));
@@ -104,14 +108,14 @@ export class ControlSession {
       this.questions.get(id)?.(result === true);
       return null;
     }
-    const hasId = typeof id === "string" || typeof id === "number" || id === null;
+    const hasId = ["string", "number", "bigint"].includes(typeof id) || id === null;
     if (jsonrpc !== "2.0" || typeof method !== "string" || !(hasId || id === undefined)) {
       const text = 'Invalid request. Send an object such as {"jsonrpc":"2.0","id":1,"method":"start"}.';
       return errorLine(hasId ? id : null, new RpcError(RpcCode.request, text));
     }
     try {
       const value = await this.call(id, method, params);
-      return hasId ? JSON.stringify({ jsonrpc, id, result: value ?? null }) : null;
+      return hasId ? toExactJson({ jsonrpc, id, result: value ?? null }) : null;
     } catch (failure) {
       return hasId ? errorLine(id, asHoldfastError(failure, "INVALID_ARGUMENT")) : null;
     }
@@ -122,6 +126,8 @@ export class ControlSession {
     const deep = Object.keys(given).find((each) => isDeeperThan(MAX_DEPTH, given[each]));
     if (deep !== undefined)
       throw new RpcError(RpcCode.params, `The parameter ${formatValue(deep)} has more than ${MAX_DEPTH} levels.`);
+    for (const [field, value] of Object.entries(given))
+      if (typeof value === "bigint" && LIMIT.test(field)) given[field] = Number(value);
     const { target, timeLeftMs = Infinity, ...params } = withoutNulls(given);
     if (typeof timeLeftMs !== "number")
       throw invalidValue("`timeLeftMs`", timeLeftMs, "a number of milliseconds", "INVALID_ARGUMENT");
@@ -138,7 +144,7 @@ export class ControlSession {
         this.questions.delete(question);
         question = `where-${++this.questionCount}`;
         this.questions.set(question, resolve);
-        this.send(JSON.stringify({ jsonrpc: "2.0", id: question, method: "where", params: { request, record } }));
+        this.send(toExactJson({ jsonrpc: "2.0", id: question, method: "where", params: { request, record } }));
       });
     const context = { handles: this.handles, closing: this.closing.signal, where };
     const running = withTimeLeft(timeLeftMs, () => methods[name](entry?.value ?? Holdfast, params, context));
@@ -165,5 +171,5 @@ function errorLine(id: Id, cause: unknown): string {
     ? { code: cause.code }
     : { code: "FAILED", stack: stack && shortened(stack, MAX_ERROR_LENGTH) };
   const message = shortened(messageOf(cause), MAX_ERROR_LENGTH);
-  return JSON.stringify({ jsonrpc: "2.0", id, error: { code, message, data } });
+  return toExactJson({ jsonrpc: "2.0", id, error: { code, message, data } });
 }

@@ -1,4 +1,4 @@
-// Records as JSON. Bindings serialize objects themselves, because JavaScript would round long numbers.
+// Records as JSON. Bindings serialize objects themselves, so that a value has exactly their bytes.
 
 import { invalidValue, isPlainObject } from "../options.ts";
 import { decodedFields, listHeaders, type NewRecord, type TopicRecord } from "../records.ts";
@@ -27,7 +27,8 @@ export function decodeRecords(records: unknown): (string | NewRecord)[] {
 }
 
 export function encodeRecord(record: TopicRecord): object {
-  const { topic, partition, offset, timestamp, key, value, headers, headerList } = record;
+  const { topic, partition, offset, exactTimestamp, key, value, headers, headerList } = record;
+  const timestamp = exactTimestamp === undefined ? record.timestamp : BigInt(exactTimestamp);
   return {
     ...{ topic, partition, offset, timestamp, key: encodeBytes(key), value: encodeBytes(value) },
     headers: Object.fromEntries(Object.entries(headers).map(([name, each]) => [name, encodeBytes(each)])),

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Acl } from "../../admin/access/acls.ts";
 import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-record.ts";
+import { parseExactJson } from "../../core/base/exact-json.ts";
 import { decodeTextFile } from "../../core/config/file-text.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
@@ -89,15 +90,15 @@ export function parseSeed(text: string, folder = "."): Seed {
   };
 }
 
-/** Returns an array's items as JSON text, because parsing them would round long numbers in records. */
+/** Returns an array's items as JSON text, so that records keep the spelling of their numbers. */
 function itemsOf(subject: string, text = "[]"): string[] {
-  if (!text.startsWith("[")) throw invalidValue(subject, JSON.parse(text), "an array");
+  if (!text.startsWith("[")) throw invalidValue(subject, parseExactJson(text), "an array");
   return [...parseMembers(text).values()];
 }
 
 function parseTopic(text: string, index: number): SeedTopic {
   const subject = `topics[${index}]`;
-  const given: unknown = JSON.parse(text);
+  const given = parseExactJson(text);
   if (!isPlainObject(given)) return { ...resolveTopic(subject, given, Infinity), records: [] };
   requireFields(subject, given, TOPIC_FIELDS, CODE);
   const { records: _, schema, keySchema, ...spec } = given;
@@ -113,7 +114,7 @@ function parseTopic(text: string, index: number): SeedTopic {
 
 function parseGroup(text: string, index: number): SeedGroup {
   const subject = `groups[${index}]`;
-  const given: unknown = JSON.parse(text);
+  const given = parseExactJson(text);
   if (!isPlainObject(given)) throw invalidValue(subject, given, "an object with a `name` and `configs`");
   requireFields(subject, given, ["name", "configs"], CODE);
   const { name, configs } = given;
@@ -122,7 +123,7 @@ function parseGroup(text: string, index: number): SeedGroup {
 }
 
 function parseRecord(subject: string, text: string, { partitions }: ResolvedTopic): SeedRecord {
-  const given: unknown = JSON.parse(text);
+  const given = parseExactJson(text);
   if (typeof given === "string") return { key: null, value: Buffer.from(given), partition: null };
   if (!isPlainObject(given) || !("value" in given))
     throw invalidValue(subject, given, "a string, or an object with a `value`");
@@ -148,7 +149,7 @@ function parseRecord(subject: string, text: string, { partitions }: ResolvedTopi
 /** Parses JSON. Its error gives a position instead of V8's excerpt, which could show a password. */
 function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseExactJson(text);
   } catch {
     let valid = 0;
     for (let invalid = text.length + 1; invalid - valid > 1;) {

@@ -11,7 +11,12 @@ import type { ClusterAccess } from "../lifecycle/cluster-access.ts";
 import { lacksPlacement } from "../placement/placement-note.ts";
 import { CHECK_MS, Deadline } from "./deadline.ts";
 import { AFTERMATH_MS, type FaultHistory, type Subject } from "./fault-history.ts";
-import { describeAbortedRecords, describeOpenTransactions } from "./hidden-records.ts";
+import {
+  describeAbortedRecords,
+  describeCompaction,
+  describeDeletedRecords,
+  describeOpenTransactions,
+} from "./hidden-records.ts";
 import type { TimeLeft } from "./test-time.ts";
 import { misspellingOf } from "./topic-names.ts";
 
@@ -90,7 +95,7 @@ export async function explainTimeout(
   return [...faultLines(access.history, subject), ...lines];
 }
 
-/** Adds what the brokers show about a misspelt topic, moved coordinators and transactions to `lines`. */
+/** Adds what the brokers show about a misspelt topic, moved coordinators and hidden records to `lines`. */
 async function lookUp(
   access: ClusterAccess,
   subject: Subject,
@@ -109,12 +114,17 @@ async function lookUp(
     .map(({ partitionIndex }) => ({ topic: topic ?? "", partition: partitionIndex }));
   // A connection's user may not be allowed to see the topic of the transactions.
   const mayHaveTransactions = !history || metadata.topics.some(({ name }) => name === TRANSACTION_COORDINATOR.topic);
-  if (isForRecords && mayHaveTransactions && partitions.length > 0) {
+  if (isForRecords && partitions.length > 0) {
     const add = (found: string[]): void => void (isTooLate() || lines.unshift(...found));
     lookups.push(
-      describeOpenTransactions(admin, partitions, history).then(add),
-      describeAbortedRecords(admin, partitions, isTooLate).then(add),
+      describeDeletedRecords(admin, partitions).then(add),
+      describeCompaction(admin, partitions[0].topic).then(add),
     );
+    if (mayHaveTransactions)
+      lookups.push(
+        describeOpenTransactions(admin, partitions, history).then(add),
+        describeAbortedRecords(admin, partitions, isTooLate).then(add),
+      );
   }
   // One lookup that fails must not cut the others short.
   await Promise.allSettled(lookups);

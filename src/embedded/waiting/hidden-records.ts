@@ -1,10 +1,11 @@
-// Why a wait does not see records that are in the log: it reads only committed ones.
+// Why a wait does not see records that were written: they are not committed, or have been deleted.
 
 import type { Admin } from "../../admin/admin.ts";
 import { recordPorts } from "../../admin/client/record-ports.ts";
 import type { Isolation } from "../../admin/records/isolation.ts";
-import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
+import { EARLIEST, LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
 import { RecordReader } from "../../admin/records/record-reader.ts";
+import { topicConfigs } from "../../admin/topics/topic-configs.ts";
 import { listTransactions, type OpenTransaction, openTransactions } from "../../admin/transactions.ts";
 import { counted } from "../../core/base/text.ts";
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
@@ -13,6 +14,7 @@ import { formatValue } from "../error.ts";
 import type { FaultHistory } from "./fault-history.ts";
 
 const MAX_TRANSACTIONS = 3;
+const MAX_PARTITIONS = 3;
 
 /** Returns a line for each of the first open transactions in `partitions`. */
 export async function describeOpenTransactions(
@@ -59,4 +61,23 @@ export async function describeAbortedRecords(
   const aborted = (await count("read_uncommitted")) - committed;
   if (aborted <= 0) return [];
   return [`The wait skipped ${counted(aborted, "record")} of aborted transactions in ${topic}.`];
+}
+
+/** Returns a line about the records that were deleted from the start of `partitions`; no lines if there are none. */
+export async function describeDeletedRecords(admin: Admin, partitions: readonly TopicPartition[]): Promise<string[]> {
+  const starts = await offsetsAt(admin, partitions, EARLIEST);
+  const places = partitions.map(nameOf).flatMap((name) => (starts.get(name) ? [`${name}@${starts.get(name)}`] : []));
+  if (places.length === 0) return [];
+  const rest = places.length - MAX_PARTITIONS;
+  const more = rest > 0 ? `, and others in ${counted(rest, "more partition")},` : "";
+  return [
+    `The records before ${places.slice(0, MAX_PARTITIONS).join(", ")}${more} were deleted, by retention or on request. Retention goes by the records' own timestamps.`,
+  ];
+}
+
+/** Returns a line if compaction deletes records of the topic; otherwise no lines. */
+export async function describeCompaction(admin: Admin, topic: string): Promise<string[]> {
+  const policy = (await topicConfigs(admin, [topic], "cleanup.policy")).get(topic);
+  if (!policy?.includes("compact")) return [];
+  return [`${topic} is compacted, so a record may have been deleted if a later one has the same key.`];
 }

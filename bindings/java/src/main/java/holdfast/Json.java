@@ -3,7 +3,6 @@ package holdfast;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
-import com.google.gson.ToNumberPolicy;
 import com.google.gson.reflect.TypeToken;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -13,10 +12,9 @@ import java.util.stream.Stream;
 
 /** Converts between Java's values and those of the control protocol. */
 final class Json {
-  static final Gson GSON = JavaTimeAdapters.addTo(new GsonBuilder())
+  static final Gson GSON = ExactIntegers.addTo(JavaTimeAdapters.addTo(new GsonBuilder()))
       .serializeNulls()
       .disableHtmlEscaping()
-      .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
       .create();
 
   private Json() {}

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.gson.JsonSyntaxException;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.Test;
 
 class ValuesTest {
   record Order(Instant at, OffsetDateTime local, Map<LocalDate, Duration> slots, ZoneId zone, Instant paid) {}
+
+  record Ids(long id, Long parent, Map<Long, Object> others) {}
 
   @HoldfastTest(seedFile = "classpath:/missing.json")
   interface MissingSeed {}
@@ -37,6 +40,21 @@ class ValuesTest {
     assertEquals(order, recordWith(json.replace('\'', '"')).json(Order.class));
     var error = assertThrows(JsonSyntaxException.class, () -> recordWith("{\"at\":5}").json(Order.class));
     assertEquals("$.at is 5, but must be an ISO 8601 string for the type Instant.", error.getMessage());
+  }
+
+  @Test
+  void integersInJsonAreExactOrRejected() {
+    String json = "{\"id\":9223372036854775807,\"parent\":null,\"others\":{\"1\":[18446744073709551615,7,1.5]}}";
+    var ids = new Ids(Long.MAX_VALUE, null, Map.of(1L, List.of(new BigInteger("18446744073709551615"), 7L, 1.5)));
+    assertEquals(ids, recordWith(json).json(Ids.class));
+    assertEquals(json, NewRecord.json(ids).fields.get("value"));
+    for (String id : List.of("9007199254740993.0", "\"9007199254740993\"")) {
+      assertEquals(9007199254740993L, recordWith(id).json(Long.class));
+    }
+    var tooLarge = recordWith("{\"id\":9223372036854775808}");
+    assertEquals(
+        "$.id is 9223372036854775808, but must be an integer that fits into a long.",
+        assertThrows(JsonSyntaxException.class, () -> tooLarge.json(Ids.class)).getMessage());
   }
 
   @Test
