@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { Starter } from "../launch/starter.ts";
 
 export function define(): Command {
   return new Command("control")
@@ -12,7 +13,8 @@ Examples:
     {"jsonrpc":"2.0","id":1,"method":"start","params":{"topics":["orders"]}}
     {"jsonrpc":"2.0","id":2,"method":"advance","params":{"target":"cluster-1","days":8}}
 
-The end of the input stops all clusters. docs/guide/control.md lists the methods.`,
+The end of the input or of the calling process stops all clusters.
+docs/guide/control.md lists the methods.`,
     )
     .action(serve);
 }
@@ -29,6 +31,8 @@ async function serve(): Promise<void> {
     // Other commands exit as soon as their reader is gone, but this one must stop its clusters.
     stdout.removeAllListeners("error").on("error", end);
     process.once("SIGTERM", end).once("SIGHUP", end);
+    // The input does not end with the caller if a fork of the caller still holds the pipe.
+    new Starter(() => end(null)).watchParent();
     // Ctrl-C also reaches the caller, which may still need the cluster for its cleanup or its debugger.
     process.on("SIGINT", stdin.isTTY ? end : () => undefined);
   });

@@ -14,13 +14,18 @@ from importlib.util import find_spec
 from pathlib import Path
 from queue import SimpleQueue
 from subprocess import PIPE, Popen
-from typing import IO, Any, cast
+from typing import IO, Any, NoReturn, cast
+from weakref import WeakSet
 
 from ._errors import HoldfastError, error_for
 
 PROTOCOL = 1
 LOG_LINES = 20
 WARNING = b"holdfast: warning: "
+OTHER_PROCESS = (
+    "Only the process that opened a cluster or connection can call it. Give the other process its bootstrap_servers "
+    "and open a holdfast.Connection there, or start another Cluster there."
+)
 
 
 def command() -> list[str]:
@@ -46,6 +51,8 @@ class Process:
             self.child = Popen(words, stdin=PIPE, stdout=PIPE, stderr=PIPE)
         except OSError as error:
             raise HoldfastError(f"{words[0]} could not be started: {error}") from error
+        self._owner = os.getpid()
+        _processes.add(self)
         self._input = cast(IO[bytes], self.child.stdin)
         self._writing = threading.Lock()
         self._ids = itertools.count(1)
@@ -62,6 +69,8 @@ class Process:
     def call(self, method: str, params: Mapping[str, Any], where: Callable[[Any], object] | None = None) -> Any:
         """Returns the result of a request. `where` tests the records of a wait, in the calling thread."""
         __tracebackhide__ = True
+        if os.getpid() != self._owner:
+            raise HoldfastError(f"This process is a fork. {OTHER_PROCESS}", "UNSUPPORTED")
         if (deadline := Process.test_deadline) is not None:
             params = {**params, "timeLeftMs": 1000 * (deadline - time.monotonic())}
         request = next(self._ids)
@@ -81,14 +90,28 @@ class Process:
         return message["result"]
 
     def close(self) -> None:
-        """Stops the clusters, and waits for the child to exit."""
+        """Stops the clusters, and waits for the child to exit. In a fork, it does nothing."""
+        if os.getpid() != self._owner:
+            return
         self._closed = True
         with self._writing, suppress(OSError):
             self._input.close()
         if os.name != "nt":
-            # A fork of this process may still hold the pipe open.
+            # A fork that native code has made may still hold the pipe open.
             self.child.terminate()
         self._reader.join()
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError(f"A cluster and its objects cannot be pickled or copied. {OTHER_PROCESS}")
+
+    def _disown(self, null: int) -> None:
+        """Gives up a fork's copies of the pipes, so that the fork can neither write to the child nor keep it alive."""
+        for pipe in self.child.stdin, self.child.stdout, self.child.stderr:
+            # Closing could wait for a lock of a thread that the fork lacks, or flush half a request.
+            if pipe is not None and not pipe.closed:
+                os.dup2(null, pipe.fileno(), inheritable=False)
+        # Otherwise Popen warns that its process is still running.
+        self.child.returncode = 0
 
     def _send(self, **message: Any) -> None:
         line = json.dumps({"jsonrpc": "2.0", **message}, allow_nan=False, default=_plain)
@@ -124,6 +147,19 @@ class Process:
         self._end = {"error": {"message": text, "data": {"code": code}}}
         for inbox in self._inboxes.copy().values():
             inbox.put(self._end)
+
+
+_processes: WeakSet[Process] = WeakSet()
+
+
+def _disown_all() -> None:
+    with open(os.devnull, "r+b", buffering=0) as null:
+        while _processes:
+            _processes.pop()._disown(null.fileno())
+
+
+if os.name != "nt":
+    os.register_at_fork(after_in_child=_disown_all)
 
 
 def _plain(value: object) -> object:
