@@ -49,7 +49,7 @@ test("a fetch without new data returns after its maximum wait time", () => {
   assert.equal(replicas.manager.partition(TOPIC, 0)?.consumerFetches.length, 0);
 });
 
-test("a fetch does not wait for bytes that would not fit", () => {
+test("a consumer's fetch counts the bytes that fit towards its minimum", () => {
   const replicas = new TestReplicas({ minInsyncReplicas: 1 });
   replicas.create({ leader: 1, replicas: [1] });
   for (let i = 0; i < 10; i++) replicas.append(1, "x".repeat(1000));
@@ -62,7 +62,7 @@ test("a fetch does not wait for bytes that would not fit", () => {
     [0, 0],
     [1, 1],
   ]);
-  assert.equal(read(0, 5000, 3000).isCompleted, true, "minBytes is larger than maxBytes");
+  assert.equal(read(0, 5000, 3000).isCompleted, false, "minBytes is larger than the partition's limit");
   assert.equal(read(0, 2_000_000, 2_000_000).isCompleted, false, "the response has room for more records");
   assert.equal(read(8, 3000, 3000).isCompleted, false, "the remaining records are fewer than minBytes");
 });

@@ -321,6 +321,10 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
       if (part.compaction !== null) part.compaction = noticeAfterRead(partition.log, part.compaction);
       const isFull = part.nextOffset < part.maxOffset && (part.bytes > 0 || !part.minOneBatch);
       if (!isFull) this.canGrow = true;
+      // As in Apache Kafka, a consumer in an older segment is catching up, and does not wait for `minBytes`.
+      const { baseOffset } = partition.log.activeSegment;
+      if (!this.isFromFollower && part.bytes > 0 && part.startOffset < baseOffset && baseOffset <= part.maxOffset)
+        this.mustRespondNow = true;
       if (part.emptyBatches.hasLone) this.hasLoneBatch = true;
       this.bytesReadable += isFull ? Math.max(part.bytes, part.maxBytes) : part.bytes;
       this.bytes += part.bytes;
@@ -357,8 +361,9 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
   }
 
   private completeOrWait(): void {
-    const isEnough =
-      this.bytesReadable >= Math.min(this.minBytes, this.maxReadBytes) || (this.bytes > 0 && !this.canGrow);
+    // A consumer waits although its partitions have reached their limits, as it would on Apache Kafka.
+    const isFull = this.isFromFollower && this.bytes > 0 && !this.canGrow;
+    const isEnough = isFull || this.bytesReadable >= Math.min(this.minBytes, this.maxReadBytes);
     let waitMs = this.highWatermarkWaitMs;
     if (this.isOverdue || this.mustRespondNow || isEnough || waitMs === 0) {
       this.isDone = true;

@@ -20,6 +20,8 @@ export class FetchPart extends LogRead {
   readonly topic: string;
   /** Topic id. Empty if the client sent a name. */
   readonly topicId: Uuid;
+  /** The name that `topicId` had when this session last found its replica; empty if it never has. */
+  knownTopic = "";
   readonly index: number;
   fetchOffset = 0;
   /** End of a follower's synced records. It is below `fetchOffset` only if the follower fetches ahead. */

@@ -69,11 +69,22 @@ function findPartition(manager: FetchReplicaContext, part: FetchPart): Partition
   const known = part.partition;
   if (known !== null && !known.isRemoved) return known;
   const found = manager.partitionOf(part);
-  if (found !== null) return found;
-  part.fail(manager.missingReplicaError(part.topic, part.topicId, part.index));
+  if (found !== null) {
+    if (part.watched !== null) part.knownTopic = found.topic;
+    return found;
+  }
+  part.fail(missingPartError(manager, part));
   if (part.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) manager.addCurrentLeader(part);
   else part.isUnknown = known === null;
   return null;
+}
+
+/** A session remembers its topics' names, as in Apache Kafka, so it can tell a deleted topic from a recreated one. */
+function missingPartError(manager: FetchReplicaContext, { topic, topicId, index, knownTopic }: FetchPart): number {
+  const error = manager.missingReplicaError(topic, topicId, index);
+  if (error !== ErrorCode.UNKNOWN_TOPIC_ID || knownTopic === "") return error;
+  if (manager.partitionOf({ topic: knownTopic, topicId: "", index }) !== null) return ErrorCode.INCONSISTENT_TOPIC_ID;
+  return manager.missingReplicaError(knownTopic, "", index);
 }
 
 /**

@@ -276,7 +276,7 @@ function denyParts(request: Request<Fetch>, scope: BrokerScope, parts: readonly 
   const { topics } = scope.image;
   let count = 0;
   for (const part of parts) {
-    const name = part.topicId === "" ? part.topic : findTopic(topics, part.topic, part.topicId)?.name;
+    const name = part.topicId === "" ? part.topic : part.knownTopic || findTopic(topics, "", part.topicId)?.name;
     // An unknown topic id is not denied here. It fails with its own error later.
     part.isDenied = name !== undefined && !authorize(request, scope, API_RULES.Fetch.topic, name);
     if (!part.isDenied) continue;
