@@ -3,9 +3,10 @@ package kafka
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -20,6 +21,7 @@ var ErrNeedsContainer = errors.New("this needs a container, but Holdfast runs wi
 
 // KafkaContainer is a running broker.
 type KafkaContainer struct {
+	withoutDocker
 	// Cluster has all methods of Holdfast. In a test, use Cluster.For(t).
 	Cluster *holdfast.Cluster
 	// ClusterID is the value of WithClusterID. The broker reports its own id, as in Testcontainers.
@@ -32,6 +34,11 @@ type Env map[string]string
 // WithClusterID sets the field ClusterID.
 func WithClusterID(id string) Env { return Env{"CLUSTER_ID": id} }
 
+// WithTLS makes [Run] fail, because the container would generate its certificates.
+func WithTLS() error {
+	return fmt.Errorf("WithTLS: copy a key store and set KAFKA_SSL_* instead: %w", ErrNeedsContainer)
+}
+
 // Run starts a broker; the image is not pulled. An option is an [Env], a [holdfast.Option], or an option of
 // Testcontainers, of which the variables, files and ports have an effect.
 func Run(ctx context.Context, image string, options ...any) (*KafkaContainer, error) {
@@ -41,8 +48,9 @@ func Run(ctx context.Context, image string, options ...any) (*KafkaContainer, er
 	}
 	ports := []exposedPort{{9093, max(s.fixedPort(9093), s.fixedPort(9092))}}
 	for _, port := range s.ports {
-		if port.Container != 9092 && port.Container != 9093 {
-			ports = append(ports, port)
+		isKnown := slices.ContainsFunc(ports, func(each exposedPort) bool { return each.Container == port.Container })
+		if port.Container != 9092 && !isKnown {
+			ports = append(ports, exposedPort{port.Container, s.fixedPort(port.Container)})
 		}
 	}
 	container := holdfast.Fields{"image": s.image, "ports": ports, "files": append([]holdfast.Fields{}, s.files...)}
@@ -52,7 +60,9 @@ func Run(ctx context.Context, image string, options ...any) (*KafkaContainer, er
 		return nil, err
 	}
 	running.Store(cluster, &s)
-	return &KafkaContainer{cluster, s.env["CLUSTER_ID"]}, nil
+	c := &KafkaContainer{Cluster: cluster, ClusterID: s.env["CLUSTER_ID"]}
+	c.withoutDocker = withoutDocker{"holdfast-" + cluster.ClusterID, &s, c.isUp}
+	return c, nil
 }
 
 // RunContainer is like Run, with the default image of Testcontainers.
@@ -63,11 +73,18 @@ func RunContainer(ctx context.Context, options ...any) (*KafkaContainer, error) 
 // Brokers returns the broker's address.
 func (c *KafkaContainer) Brokers(context.Context) ([]string, error) { return c.Cluster.BrokerList, nil }
 
-// Host returns the broker's host.
-func (c *KafkaContainer) Host(context.Context) (string, error) { return "localhost", nil }
+// BrokersTLS returns ErrNeedsContainer, like [WithTLS].
+func (c *KafkaContainer) BrokersTLS(context.Context) ([]string, error) {
+	return nil, needs("BrokersTLS")
+}
 
-// GetContainerID returns a name for logs, which Docker does not know.
-func (c *KafkaContainer) GetContainerID() string { return "holdfast-" + c.Cluster.ClusterID }
+// TLSConfig returns ErrNeedsContainer, like [WithTLS].
+func (c *KafkaContainer) TLSConfig() (*tls.Config, error) { return nil, needs("TLSConfig") }
+
+func (c *KafkaContainer) isUp() bool {
+	_, exists := running.Load(c.Cluster)
+	return exists && c.Cluster.Broker(c.Cluster.BrokerIDs[0]).IsUp()
+}
 
 // Port is a port such as "9093/tcp".
 type Port string
@@ -164,16 +181,6 @@ func (c *KafkaContainer) Terminate(context.Context, ...any) error {
 		c.Cluster.Close()
 	}
 	return nil
-}
-
-// Exec returns ErrNeedsContainer.
-func (c *KafkaContainer) Exec(context.Context, []string, ...any) (int, io.Reader, error) {
-	return 0, nil, fmt.Errorf("holdfast: Exec: %w", ErrNeedsContainer)
-}
-
-// Logs returns ErrNeedsContainer.
-func (c *KafkaContainer) Logs(context.Context) (io.ReadCloser, error) {
-	return nil, fmt.Errorf("holdfast: Logs: %w", ErrNeedsContainer)
 }
 
 // Container is a broker or a registry.

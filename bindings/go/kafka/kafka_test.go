@@ -14,11 +14,18 @@ import (
 
 // request and customizer have the shapes of their namesakes in Testcontainers.
 type request struct {
-	Image        string
-	Env          map[string]string
-	Networks     []string
-	Files        []file
-	ExposedPorts []string
+	Image              string
+	Env                map[string]string
+	Networks           []string
+	Files              []file
+	ExposedPorts       []string
+	Cmd                []string
+	HostConfigModifier func(*hostConfig)
+}
+
+type hostConfig struct {
+	Binds        []string
+	PortBindings map[Port][]struct{ HostPort string }
 }
 
 type file struct {
@@ -43,10 +50,10 @@ func TestContainerKeepsItsRecordsAcrossAStop(t *testing.T) {
 	}
 	cluster := container.Cluster.For(t)
 	cluster.Produce("orders", holdfast.Text("tea"))
-	if err := container.Stop(ctx, nil); err != nil || cluster.Broker(7).IsUp() {
+	if err := container.Stop(ctx, nil); err != nil || cluster.Broker(7).IsUp() || container.IsRunning() {
 		t.Fatalf("the broker did not stop: %v", err)
 	}
-	if err := container.Start(ctx); err != nil || len(cluster.Records("orders")) != 1 {
+	if err := container.Start(ctx); err != nil || len(cluster.Records("orders")) != 1 || !container.IsRunning() {
 		t.Fatalf("the record did not return: %v", err)
 	}
 	if brokers, err := container.Brokers(ctx); err != nil || len(brokers) != 1 || container.ClusterID != "shop" {
@@ -104,6 +111,25 @@ func TestRegistryJoinsTheBrokerInItsNetwork(t *testing.T) {
 		t.Fatalf("got %v and %v, want the subjects", response, err)
 	}
 	response.Body.Close()
+}
+
+func TestAModifierProvidesFilesAndPorts(t *testing.T) {
+	s := settings{env: Env{}}
+	err := s.apply([]any{customizer{HostConfigModifier: func(config *hostConfig) {
+		config.Binds = []string{"/own/secrets:/etc/kafka/secrets:ro"}
+		config.PortBindings["9093/tcp"] = []struct{ HostPort string }{{"19093"}}
+	}}})
+	if err != nil || s.fixedPort(9093) != 19093 || s.files[0]["source"] != "/own/secrets" || s.files[0]["target"] != "/etc/kafka/secrets" {
+		t.Fatalf("got %v, %v and %v", s.ports, s.files, err)
+	}
+}
+
+func TestOptionsThatNeedAContainerAreRejected(t *testing.T) {
+	for _, option := range []any{WithTLS(), customizer{Cmd: []string{"own.sh"}}} {
+		if _, err := Run(context.Background(), "", option); !errors.Is(err, ErrNeedsContainer) {
+			t.Errorf("got %v for %v, want ErrNeedsContainer", err, option)
+		}
+	}
 }
 
 func TestOtherImagesNeedAContainer(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"holdfast"
 )
@@ -19,11 +21,13 @@ var running sync.Map
 
 // SchemaRegistryContainer serves the built-in registry of a running broker, in place of Confluent's image.
 type SchemaRegistryContainer struct {
+	withoutDocker
 	// URL is the registry's address.
 	URL     string
 	port    int
 	cluster *holdfast.Cluster
 	close   func() error
+	closed  atomic.Bool
 }
 
 // RunSchemaRegistry replaces testcontainers.Run for a registry. It has the options of [Run].
@@ -62,7 +66,9 @@ func (s *settings) openRegistry(ctx context.Context) (*SchemaRegistryContainer, 
 	if err != nil {
 		return nil, err
 	}
-	return &SchemaRegistryContainer{url, port, cluster, closePort}, nil
+	c := &SchemaRegistryContainer{URL: url, port: port, cluster: cluster, close: closePort}
+	c.withoutDocker = withoutDocker{"holdfast-registry-" + portOf(url).Port(), s, c.isUp}
+	return c, nil
 }
 
 func (s *settings) findCluster() (*holdfast.Cluster, error) {
@@ -91,8 +97,21 @@ func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(each string) bool { return slices.Contains(b, each) })
 }
 
-// Host returns the registry's host.
-func (c *SchemaRegistryContainer) Host(context.Context) (string, error) { return "localhost", nil }
+func (c *SchemaRegistryContainer) isUp() bool {
+	_, exists := running.Load(c.cluster)
+	return exists && !c.closed.Load()
+}
+
+// Start has no effect on a running registry, and otherwise returns ErrNeedsContainer.
+func (c *SchemaRegistryContainer) Start(context.Context) error {
+	if c.isUp() {
+		return nil
+	}
+	return needs("Start")
+}
+
+// Stop returns ErrNeedsContainer. Terminate closes the registry's port for good.
+func (c *SchemaRegistryContainer) Stop(context.Context, *time.Duration) error { return needs("Stop") }
 
 // MappedPort returns the registry's port, for its port in the container.
 func (c *SchemaRegistryContainer) MappedPort(_ context.Context, given any) (Port, error) {
@@ -114,10 +133,9 @@ func (c *SchemaRegistryContainer) PortEndpoint(ctx context.Context, port any, sc
 
 // Terminate closes the registry's port. The container may be nil.
 func (c *SchemaRegistryContainer) Terminate(context.Context, ...any) error {
-	if c != nil {
-		if _, isRunning := running.Load(c.cluster); isRunning {
-			return c.close()
-		}
+	if c == nil || !c.isUp() {
+		return nil
 	}
-	return nil
+	c.closed.Store(true)
+	return c.close()
 }

@@ -37,8 +37,12 @@ func (s *settings) apply(options []any) error {
 		case Env:
 			maps.Copy(s.env, option)
 		case network.Option:
-			s.networks = append(s.networks, option.Name)
+			if option.Name != "" {
+				s.networks = append(s.networks, option.Name)
+			}
 			s.aliases = append(s.aliases, option.Aliases...)
+		case error:
+			return fmt.Errorf("holdfast: %w", option)
 		default:
 			if err := s.customize(option); err != nil {
 				return fmt.Errorf("holdfast: option %T: %w", option, err)
@@ -52,6 +56,10 @@ func (s *settings) apply(options []any) error {
 func (s *settings) customize(option any) error {
 	if option == nil || !reflect.ValueOf(option).MethodByName("Customize").IsValid() {
 		return errors.New("it must be a kafka.Env, a holdfast.Option or an option of Testcontainers")
+	}
+	// Such an option changes its module's private settings, and leaves the request alone.
+	if strings.Contains(reflect.TypeOf(option).PkgPath(), "testcontainers-go/modules/") {
+		return errors.New("it belongs to a module of Testcontainers; use the option of this name in Holdfast's package")
 	}
 	method := reflect.ValueOf(option).MethodByName("Customize")
 	request := reflect.New(method.Type().In(0).Elem())
@@ -67,9 +75,9 @@ func (s *settings) customize(option any) error {
 	return s.read(request.Elem())
 }
 
-// read adds the fields of a request of Testcontainers.
+// read adds the fields of a request of Testcontainers, or of one of Docker's configs.
 func (s *settings) read(request reflect.Value) error {
-	for _, name := range []string{"Mounts", "LifecycleHooks"} {
+	for _, name := range []string{"Mounts", "LifecycleHooks", "Cmd", "Entrypoint", "VolumesFrom"} {
 		if list := request.FieldByName(name); list.IsValid() && list.Len() > 0 {
 			return fmt.Errorf("%s: %w", name, ErrNeedsContainer)
 		}
@@ -78,6 +86,9 @@ func (s *settings) read(request reflect.Value) error {
 		s.image = image
 	}
 	maps.Copy(s.env, field[map[string]string](request, "Env"))
+	if err := s.readDocker(request); err != nil {
+		return err
+	}
 	s.networks = append(s.networks, field[[]string](request, "Networks")...)
 	for _, aliases := range field[map[string][]string](request, "NetworkAliases") {
 		s.aliases = append(s.aliases, aliases...)
@@ -97,6 +108,46 @@ func (s *settings) read(request reflect.Value) error {
 			return err
 		}
 		s.files = append(s.files, copied)
+	}
+	return nil
+}
+
+// readDocker adds the fields that have Docker's own forms, and whatever the request's modifiers set.
+func (s *settings) readDocker(request reflect.Value) error {
+	for _, variable := range field[[]string](request, "Env") {
+		name, value, _ := strings.Cut(variable, "=")
+		s.env[name] = value
+	}
+	for _, bind := range field[[]string](request, "Binds") {
+		// The source may begin with a drive letter, but the target always begins with a slash.
+		at := strings.LastIndex(bind, ":/")
+		if at < 0 {
+			return fmt.Errorf("the bind %q must have the form SOURCE:/TARGET", bind)
+		}
+		target, _, _ := strings.Cut(bind[at+1:], ":")
+		s.files = append(s.files, holdfast.Fields{"source": bind[:at], "target": target})
+	}
+	if ports := request.FieldByName("PortBindings"); ports.IsValid() {
+		for port, bindings := range ports.Seq2() {
+			for _, binding := range bindings.Seq2() {
+				s.ports = append(s.ports, exposedPort{asPort(port).Int(), Port(field[string](binding, "HostPort")).Int()})
+			}
+		}
+	}
+	for _, name := range []string{"ConfigModifier", "HostConfigModifier"} {
+		if modifier := request.FieldByName(name); modifier.IsValid() && !modifier.IsNil() {
+			config := reflect.New(modifier.Type().In(0).Elem())
+			// A modifier may add to a map that Testcontainers would have made.
+			for _, each := range config.Elem().Fields() {
+				if each.Kind() == reflect.Map && each.CanSet() {
+					each.Set(reflect.MakeMap(each.Type()))
+				}
+			}
+			modifier.Call([]reflect.Value{config})
+			if err := s.read(config.Elem()); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -15,9 +15,14 @@ type DockerNetwork struct{ ID, Name string }
 
 // New returns a network. It never fails.
 func New(context.Context, ...any) (*DockerNetwork, error) {
-	name := fmt.Sprint("holdfast-without-docker-", count.Add(1))
+	name := newName()
 	return &DockerNetwork{name, name}, nil
 }
+
+func newName() string { return fmt.Sprint("holdfast-without-docker-", count.Add(1)) }
+
+// SetTerminationSignal has no effect.
+func (*DockerNetwork) SetTerminationSignal(chan bool) {}
 
 // Remove has no effect.
 func (*DockerNetwork) Remove(context.Context) error { return nil }
@@ -32,3 +37,38 @@ type Option struct {
 func WithNetwork(aliases []string, network *DockerNetwork) Option {
 	return Option{network.Name, aliases}
 }
+
+// WithNetworkName is like [WithNetwork], for a network's name.
+func WithNetworkName(aliases []string, name string) Option { return Option{name, aliases} }
+
+// WithBridgeNetwork returns the option for Docker's default network.
+func WithBridgeNetwork() Option { return Option{Name: "bridge"} }
+
+// WithNewNetwork returns the option for a new network.
+func WithNewNetwork(_ context.Context, aliases []string, _ ...any) Option {
+	return Option{newName(), aliases}
+}
+
+// Setting is an option of [New]. None has an effect.
+type Setting struct{}
+
+// WithAttachable has no effect.
+func WithAttachable() Setting { return Setting{} }
+
+// WithCheckDuplicate has no effect.
+func WithCheckDuplicate() Setting { return Setting{} }
+
+// WithDriver has no effect.
+func WithDriver(string) Setting { return Setting{} }
+
+// WithEnableIPv6 has no effect.
+func WithEnableIPv6() Setting { return Setting{} }
+
+// WithInternal has no effect.
+func WithInternal() Setting { return Setting{} }
+
+// WithLabels has no effect.
+func WithLabels(map[string]string) Setting { return Setting{} }
+
+// WithIPAM has no effect.
+func WithIPAM(any) Setting { return Setting{} }

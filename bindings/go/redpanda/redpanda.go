@@ -8,6 +8,7 @@ import (
 
 	"holdfast"
 	"holdfast/kafka"
+	"holdfast/network"
 )
 
 // Container is a running broker with its schema registry.
@@ -63,6 +64,33 @@ func WithBootstrapConfig(name string, value any) Option {
 	return func(s *settings) { s.env["redpanda."+name] = fmt.Sprint(value) }
 }
 
+// WithListener adds a name by which a registry can refer to this broker. Real containers cannot reach it.
+func WithListener(listener string) network.Option {
+	host, _, _ := strings.Cut(listener, ":")
+	return network.Option{Aliases: []string{host}}
+}
+
+// WithEnableWasmTransform makes [Run] fail, because the broker has no transforms.
+func WithEnableWasmTransform() error {
+	return fmt.Errorf("WithEnableWasmTransform: %w", kafka.ErrNeedsContainer)
+}
+
+// HTTPProxyAuthMethod is a way to log in to Redpanda's REST proxy.
+type HTTPProxyAuthMethod string
+
+// The values of [WithHTTPProxyAuthMethod].
+const (
+	HTTPProxyAuthMethodNone      HTTPProxyAuthMethod = "none"
+	HTTPProxyAuthMethodHTTPBasic HTTPProxyAuthMethod = "http_basic"
+	HTTPProxyAuthMethodOIDC      HTTPProxyAuthMethod = "oidc"
+)
+
+// WithHTTPProxyAuthMethod has no effect, because there is no REST proxy.
+func WithHTTPProxyAuthMethod(HTTPProxyAuthMethod) Option { return func(*settings) {} }
+
+// WithAdminAPIAuthentication has no effect, because there is no admin API.
+func WithAdminAPIAuthentication() Option { return func(*settings) {} }
+
 // Run starts a broker; the image is not pulled. An option is an [Option], or one of [kafka.Run].
 func Run(ctx context.Context, image string, options ...any) (*Container, error) {
 	env := kafka.Env{"node.id": "0", "redpanda.auto_create_topics_enabled": "false", "redpanda.sasl_mechanisms": "SCRAM"}
@@ -110,6 +138,11 @@ func (c *Container) SchemaRegistryAddress(context.Context) (string, error) {
 // AdminAPIAddress returns kafka.ErrNeedsContainer.
 func (c *Container) AdminAPIAddress(context.Context) (string, error) {
 	return "", fmt.Errorf("holdfast: Redpanda's admin API: %w", kafka.ErrNeedsContainer)
+}
+
+// HTTPProxyAddress returns kafka.ErrNeedsContainer.
+func (c *Container) HTTPProxyAddress(context.Context) (string, error) {
+	return "", fmt.Errorf("holdfast: Redpanda's REST proxy: %w", kafka.ErrNeedsContainer)
 }
 
 // Terminate stops the broker and deletes its data. The container may be nil.

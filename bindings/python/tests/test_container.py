@@ -35,6 +35,26 @@ def test_a_mounted_jaas_file_has_the_logins(tmp_path: Path) -> None:
             log_in("other")
 
 
+def test_transferables_and_a_subclass_configure_the_broker() -> None:
+    class Secured(KafkaContainer):
+        def configure(self) -> None:
+            self.with_env("KAFKA_OPTS", "-Djava.security.auth.login.config=/jaas.conf")
+            self.with_env("KAFKA_SASL_ENABLED_MECHANISMS", "PLAIN")
+
+    jaas = b"KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_shop=example; };"
+    # Without the file, the listener has no logins, and the broker does not start.
+    kafka = Secured(security_protocol="SASL_PLAINTEXT", transferables=[(jaas, "/jaas.conf")])
+    states = [kafka.status]
+    with kafka:
+        states.append(kafka.status)
+    assert states == ["not_started", "running"]
+
+
+def test_arguments_that_could_change_the_broker_cause_a_warning() -> None:
+    with pytest.warns(UserWarning, match="The argument entrypoint has no effect"):
+        KafkaContainer(mem_limit="1g").with_kwargs(entrypoint="/own.sh")
+
+
 def test_a_registry_joins_the_broker_in_its_network() -> None:
     registry = DockerContainer("confluentinc/cp-schema-registry:7.6.0").with_exposed_ports(8081)
     registry.with_env("SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL", "full")

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { Holdfast } from "../holdfast.ts";
 import { startHosted } from "./hosted-cluster.ts";
-import { type Ignored, needsContainer, portOf, StandIn, StartedStandIn } from "./stand-in.ts";
+import { type Content, type Ignored, needsContainer, portOf, StandIn, StartedStandIn } from "./stand-in.ts";
 
 /** The ports of Kafka in the containers that these classes replace. Both lead to the main listener. */
 const PORTS = [9092, 9093];
@@ -15,14 +15,6 @@ export const RUNNING_BROKERS: Map<
   { readonly network: string | undefined; readonly names: readonly string[] }
 > = new Map();
 
-type Content = string | Uint8Array | AsyncIterable<string | Uint8Array>;
-
-interface CopiedPath {
-  readonly source: string;
-  readonly target: string;
-  readonly mode?: number | string;
-}
-
 export interface SaslSslListenerOptions {
   readonly port: number;
   readonly sasl: {
@@ -34,31 +26,11 @@ export interface SaslSslListenerOptions {
 }
 
 abstract class BrokerContainer extends StandIn {
-  readonly #files: (CopiedPath | { readonly content: Content; readonly target: string })[] = [];
   protected readonly users: Record<string, string> = {};
-
-  /** Provides the key stores and JAAS files that the variables name. */
-  withCopyFilesToContainer(files: readonly CopiedPath[]): this {
-    this.#files.push(...files);
-    return this;
-  }
-
-  withCopyDirectoriesToContainer(directories: readonly CopiedPath[]): this {
-    return this.withCopyFilesToContainer(directories);
-  }
-
-  withBindMounts(mounts: readonly CopiedPath[]): this {
-    return this.withCopyFilesToContainer(mounts);
-  }
-
-  withCopyContentToContainer(contents: readonly { content: Content; target: string; mode?: number }[]): this {
-    this.#files.push(...contents);
-    return this;
-  }
 
   protected async startBroker(port: number, listeners: string): Promise<Holdfast> {
     const files = await Promise.all(
-      this.#files.map(async ({ target, ...file }) =>
+      this.files.map(async ({ target, ...file }) =>
         "source" in file ? { target, source: resolve(file.source) } : { target, base64: await encode(file.content) },
       ),
     );

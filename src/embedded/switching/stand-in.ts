@@ -4,11 +4,22 @@ import { HoldfastError } from "../error.ts";
 export type Ignored<T> = (...ignored: unknown[]) => T;
 type Port = number | `${number}/${string}`;
 
+export type Content = string | Uint8Array | AsyncIterable<string | Uint8Array>;
+
+interface CopiedPath {
+  readonly source: string;
+  readonly target: string;
+  readonly mode?: number | string;
+}
+
 export abstract class StandIn {
+  static readonly fromDockerfile: Ignored<never> = needsContainer("fromDockerfile");
+
   /** The image that is replaced. It is not pulled. */
   readonly image: string;
   protected readonly environment: Record<string, string> = {};
   protected readonly exposedPorts: { container: number; host?: number }[] = [];
+  protected readonly files: (CopiedPath | { readonly content: Content; readonly target: string })[] = [];
   protected network: string | undefined;
   /** The names by which a registry can refer to this container. */
   protected readonly names: string[] = [];
@@ -32,9 +43,16 @@ export abstract class StandIn {
   readonly withSharedMemorySize: Ignored<this> = () => this;
   readonly withUlimits: Ignored<this> = () => this;
   readonly withResourcesQuota: Ignored<this> = () => this;
+  readonly withAddedCapabilities: Ignored<this> = () => this;
+  readonly withDroppedCapabilities: Ignored<this> = () => this;
+  readonly withSecurityOpt: Ignored<this> = () => this;
+  readonly withIpcMode: Ignored<this> = () => this;
+  readonly withWorkingDir: Ignored<this> = () => this;
+  readonly withCopyToContainerOptions: Ignored<this> = () => this;
 
   readonly withCommand: Ignored<this> = needsContainer("withCommand");
   readonly withEntrypoint: Ignored<this> = needsContainer("withEntrypoint");
+  readonly withCopyArchivesToContainer: Ignored<this> = needsContainer("withCopyArchivesToContainer");
 
   constructor(image = "") {
     this.image = image;
@@ -43,6 +61,25 @@ export abstract class StandIn {
   /** Sets configs through variables such as `KAFKA_NUM_PARTITIONS`. */
   withEnvironment(variables: Readonly<Record<string, string>>): this {
     for (const [name, value] of Object.entries(variables)) this.environment[name] = String(value);
+    return this;
+  }
+
+  /** Provides the key stores and JAAS files that the variables name. */
+  withCopyFilesToContainer(files: readonly CopiedPath[]): this {
+    this.files.push(...files);
+    return this;
+  }
+
+  withCopyDirectoriesToContainer(directories: readonly CopiedPath[]): this {
+    return this.withCopyFilesToContainer(directories);
+  }
+
+  withBindMounts(mounts: readonly CopiedPath[]): this {
+    return this.withCopyFilesToContainer(mounts);
+  }
+
+  withCopyContentToContainer(contents: readonly { content: Content; target: string; mode?: number }[]): this {
+    this.files.push(...contents);
     return this;
   }
 

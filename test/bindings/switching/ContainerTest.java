@@ -105,8 +105,9 @@ class ContainerTest {
 
   @Test
   void methodsThatNeedAContainerGiveAdvice() {
-    List<Executable> calls =
-        List.of(() -> kafka.execInContainer("ls"), kafka::getLogs, () -> kafka.copyFileToContainer(Transferable.of(""), "/a"));
+    List<Executable> calls = List.of(
+        () -> kafka.execInContainer("ls"), kafka::getLogs, () -> kafka.copyFileToContainer(Transferable.of(""), "/a"),
+        new KafkaContainer().withCommand("own.sh")::start);
     for (Executable call : calls) {
       assertTrue(assertThrows(UnsupportedOperationException.class, call).getMessage().contains("Use cluster()"));
     }

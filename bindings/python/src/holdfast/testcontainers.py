@@ -9,6 +9,7 @@ import uuid
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
+from importlib import import_module
 from typing import Any, NoReturn, TypeVar
 
 from ._cluster import Cluster, StrPath
@@ -22,6 +23,23 @@ _Redpanda = TypeVar("_Redpanda", bound="RedpandaContainer")
 _STORE = "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS"
 # The brokers that a registry can join.
 _running: dict[Cluster, KafkaContainer] = {}
+if os.name != "nt":
+    os.register_at_fork(after_in_child=_running.clear)
+# Docker's arguments that could change what a real container does.
+_EFFECTIVE_ARGUMENTS = ("command", "entrypoint", "environment", "mounts", "ports", "volumes", "volumes_from")
+
+
+def _refuse(*_: object, **__: object) -> NoReturn:
+    raise HoldfastError(
+        "This method needs a container, but Holdfast runs without one. Use `cluster` for topics, faults and the "
+        "schema registry, or run Holdfast's image with the class of Testcontainers.",
+        "UNSUPPORTED",
+    )
+
+
+def _warn_dropped(subject: str) -> None:
+    advice = "Set configs with with_env, and provide files with with_volume_mapping."
+    warnings.warn(f"{subject} has no effect, because Holdfast runs without a container. {advice}", stacklevel=3)
 
 
 def _number(port: int | str) -> int:
@@ -43,6 +61,7 @@ class Network:
 
     __enter__ = create
     __exit__ = remove
+    connect = _refuse
 
 
 class _StandIn(ABC):
@@ -55,7 +74,9 @@ class _StandIn(ABC):
         volumes: Iterable[tuple[str, str, str]] | None = None,
         network: object = None,
         network_aliases: Iterable[str] | None = None,
-        **_: object,
+        name: str | None = None,
+        transferables: Iterable[tuple[Any, ...]] | None = None,
+        **arguments: object,
     ) -> None:
         self._network = network
         self._aliases = list(network_aliases or ())
@@ -67,6 +88,18 @@ class _StandIn(ABC):
         self._files: list[dict[str, str]] = []
         for volume in volumes or ():
             self.with_volume_mapping(*volume)
+        for transferable in transferables or ():
+            self.with_copy_into_container(*transferable)
+        if name is not None:
+            self.with_name(name)
+        self.with_kwargs(**arguments)
+
+    def with_kwargs(self: _Self, **arguments: object) -> _Self:
+        """Ignores Docker's arguments, with a warning for those that could change the broker."""
+        for name in _EFFECTIVE_ARGUMENTS:
+            if arguments.get(name):
+                _warn_dropped(f"The argument {name}")
+        return self
 
     def with_env(self: _Self, key: str, value: object) -> _Self:
         """Sets a config through a variable such as KAFKA_NUM_PARTITIONS."""
@@ -75,6 +108,20 @@ class _StandIn(ABC):
 
     def with_envs(self: _Self, **variables: object) -> _Self:
         for key, value in variables.items():
+            self.with_env(key, value)
+        return self
+
+    def with_env_file(self: _Self, env_file: StrPath) -> _Self:
+        """Reads variables with python-dotenv, as Testcontainers does."""
+        try:
+            dotenv = import_module("dotenv")
+        except ImportError as error:
+            raise HoldfastError("with_env_file needs the package python-dotenv. Install it.", "UNSUPPORTED") from error
+        with open(env_file, encoding="utf-8") as stream:
+            variables = dotenv.dotenv_values(stream=stream)
+        for key, value in variables.items():
+            if value is None:
+                raise HoldfastValueError(f"{key} in {env_file} has no value. Write {key}=VALUE.", "INVALID_ARGUMENT")
             self.with_env(key, value)
         return self
 
@@ -118,6 +165,16 @@ class _StandIn(ABC):
     @abstractmethod
     def stop(self, force: bool = True, delete_volume: bool = True) -> None: ...
 
+    @property
+    def status(self) -> str:
+        return "running" if self._mapped else "not_started"
+
+    def reload(self) -> None:  # noqa: B027
+        """Has no effect, because `status` is always current."""
+
+    def _configure(self) -> None:  # noqa: B027
+        """Lets a subclass set variables just before the start."""
+
     def get_container_host_ip(self) -> str:
         return "localhost"
 
@@ -138,25 +195,22 @@ class _StandIn(ABC):
         """Makes no difference without a container."""
         return self
 
-    def _refuse(self, *_: object, **__: object) -> NoReturn:
-        raise HoldfastError(
-            "This method needs a container, but Holdfast runs without one. Use `cluster` for topics, faults and the "
-            "schema registry, or run Holdfast's image with the class of Testcontainers.",
-            "UNSUPPORTED",
-        )
-
-    with_kraft = with_cluster_id = with_kwargs = waiting_for = maybe_emulate_amd64 = _ignore
+    with_kraft = with_cluster_id = with_tmpfs_mount = waiting_for = maybe_emulate_amd64 = _ignore
     exec = get_logs = get_wrapped_container = get_docker_client = create_file = with_command = _refuse
+    wait = get_container_id = get_container_info = copy_into_container = copy_from_container = tc_start = _refuse
 
 
 class KafkaContainer(_StandIn):
     """One broker. The image is not pulled, and Docker's arguments are not used."""
 
+    TC_START_SCRIPT = "/tc-start.sh"
+    MIN_KRAFT_TAG = "7.0.0"
+
     def __init__(
         self,
         image: str = "confluentinc/cp-kafka:7.6.0",
         port: int = 9093,
-        *,
+        wait_strategy_check_string: str = "",
         listener_name: str = "PLAINTEXT",
         security_protocol: str = "PLAINTEXT",
         **options: Any,
@@ -176,9 +230,16 @@ class KafkaContainer(_StandIn):
             raise HoldfastError("The broker is not running. Call start() first.", "STOPPED")
         return self._cluster
 
+    def configure(self) -> None:
+        """Lets a subclass set variables just before the start."""
+
     def start(self: _Broker, timeout: float = 30) -> _Broker:
         if self._cluster is not None:
             return self
+        self.configure()
+        self._configure()
+        if type(self).tc_start is not _refuse:
+            _warn_dropped(f"The start script in {type(self).__name__}.tc_start")
         main = (self.port, 9092)
         ports = [{"container": self.port, "host": self._exposed.get(self.port) or self._exposed.get(9092, 0)}]
         ports += [{"container": port, "host": host} for port, host in self._exposed.items() if port not in main]
@@ -196,7 +257,7 @@ class KafkaContainer(_StandIn):
 
     def stop(self, force: bool = True, delete_volume: bool = True) -> None:
         if self._cluster is not None:
-            del _running[self._cluster]
+            _running.pop(self._cluster, None)
             self._cluster.close()
         self._cluster, self._mapped = None, {}
 
@@ -207,6 +268,7 @@ class KafkaContainer(_StandIn):
 class RedpandaContainer(KafkaContainer):
     """One broker with its schema registry."""
 
+    TC_START_SCRIPT = "/var/lib/redpanda/tc-start.sh"
     redpanda_port = 9092
     schema_registry_port = 8081
 
@@ -241,6 +303,7 @@ class SchemaRegistryContainer(_StandIn):
 
     def start(self: _Registry) -> _Registry:
         if self._opened is None:
+            self._configure()
             cluster = self._find_cluster()
             opened = cluster._call("openRegistry", port=self._exposed.get(self._own_port()), variables=self.env)
             self._opened = cluster, Remote(cluster._process, opened)

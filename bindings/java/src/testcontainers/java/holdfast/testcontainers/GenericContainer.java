@@ -31,7 +31,7 @@ public class GenericContainer<S extends GenericContainer<S>> extends StandIn<S> 
   public synchronized void start() {
     if (registry != null) return;
     Startables.deepStart(getDependencies()).join();
-    configure();
+    prepare();
     cluster = findCluster();
     registry = cluster.openRegistry(fixedPort(List.of(ownPort())), getEnvMap());
   }

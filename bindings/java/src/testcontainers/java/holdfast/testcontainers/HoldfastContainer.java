@@ -50,7 +50,7 @@ public abstract class HoldfastContainer<S extends HoldfastContainer<S>> extends 
   public synchronized void start() {
     if (cluster != null) return;
     Startables.deepStart(getDependencies()).join();
-    configure();
+    prepare();
     var ports = new ArrayList<>(List.of(Map.of("container", mainPort, "host", fixedPort(PORTS))));
     var others = new ArrayList<>(getExposedPorts());
     getPortBindings().forEach(each -> others.add(PortBinding.parse(each).getExposedPort().getPort()));

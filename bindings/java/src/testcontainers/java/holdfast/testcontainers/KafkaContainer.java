@@ -5,6 +5,8 @@ import org.testcontainers.utility.DockerImageName;
 /** Replaces both classes of this name in Testcontainers. */
 public class KafkaContainer extends HoldfastContainer<KafkaContainer> {
   public static final int KAFKA_PORT = 9093;
+  public static final int ZOOKEEPER_PORT = 2181;
+  public static final String DEFAULT_CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw";
 
   public KafkaContainer() {
     this("confluentinc/cp-kafka:5.4.3");

@@ -1,13 +1,18 @@
 package holdfast.testcontainers;
 
 import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.command.CreateContainerCmd;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.PortBinding;
+import java.lang.reflect.Method;
 import java.util.List;
+import java.util.function.Consumer;
 import org.testcontainers.utility.DockerImageName;
 
 /** The interface of a container, without Docker and without the image. */
 public abstract class StandIn<S extends StandIn<S>> extends org.testcontainers.containers.GenericContainer<S> {
+  private static final List<String> HOOKS = List.of("containerIsCreated", "containerIsStarting", "containerIsStarted");
+
   private final String imageName;
 
   StandIn(DockerImageName image) {
@@ -53,6 +58,29 @@ public abstract class StandIn<S extends StandIn<S>> extends org.testcontainers.c
   @Override
   public InspectContainerResponse getContainerInfo() {
     throw needsContainer("Inspecting the container");
+  }
+
+  @Override
+  public S withCreateContainerCmdModifier(Consumer<CreateContainerCmd> modifier) {
+    warnDropped("withCreateContainerCmdModifier()");
+    return self();
+  }
+
+  /** Lets a subclass configure itself, and reports the settings that would take effect only in a container. */
+  void prepare() {
+    configure();
+    if (getCommandParts().length > 0) throw needsContainer("withCommand()");
+    if (!getVolumesFroms().isEmpty()) throw needsContainer("withVolumesFrom()");
+    for (Class<?> type = getClass(); type != StandIn.class; type = type.getSuperclass()) {
+      for (Method method : type.getDeclaredMethods()) {
+        if (HOOKS.contains(method.getName())) warnDropped(type.getName() + "." + method.getName() + "()");
+      }
+    }
+  }
+
+  private static void warnDropped(String subject) {
+    System.getLogger("holdfast").log(System.Logger.Level.WARNING, subject + " has no effect, because Holdfast runs"
+        + " without a container. Set configs with withEnv(), and call cluster() after start().");
   }
 
   /** Returns the host's port that is bound to one of the container's, or 0 if there is none. */
