@@ -4,9 +4,9 @@ import { type ClientSettings, type ClusterSecurity, clientSettings } from "../cl
 import { TOKEN_PROBLEMS, type TokenProblem } from "../cluster/security/oauth-clients.ts";
 import type { TokenIssuer } from "../cluster/security/token-issuer.ts";
 import { HoldfastError } from "./error.ts";
-import { type ExpiredEndpoint, openExpiredEndpoint } from "./expired-endpoint.ts";
 import { requireExactIntegers } from "./json-values.ts";
 import { invalidValue, isPlainObject } from "./options.ts";
+import { type ExpiredEndpoint, openExpiredEndpoint } from "./started/expired-endpoint.ts";
 
 /**
  * A reason why a client cannot connect:

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
-import { CertificateAuthority } from "../cluster/security/certificates.ts";
+import { CertificateAuthority } from "../../cluster/security/certificates.ts";
 
 /** A port that presents an expired certificate and serves no requests. */
 export interface ExpiredEndpoint {
