@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { COMMITS, recordingOf } from "../e2e/old-places/recording.ts";
 import { type Files, momentFrom, Site, stop } from "../e2e/old-places/site.ts";
+import { until } from "../support/cluster.ts";
 import { buildCommit } from "../support/commit-build.ts";
 import { MAIN, type Running } from "../support/main-process.ts";
 
@@ -56,7 +57,11 @@ for (const commit of COMMITS) {
       const old = startEarlier(site, "run", "--every", "1s", "--json");
       await momentFrom(old);
       if (upgrade === "create") {
-        await site.backup("create");
+        // A writer holds the lock while it makes a base, and for a moment after its start.
+        await until("the old writer has released the lock", 120_000, async () => {
+          const { code, stderr } = await site.start("backup", "create", site.place).ended;
+          return code === 0 || assert.fail(stderr);
+        });
         await site.out("produce", "orders", "between", "--partition", "0");
         const announced = await momentFrom(old, Date.now());
         assert.equal((await site.backup("verify", "--at", new Date(announced).toISOString())).takenAt, announced);
