@@ -5,7 +5,6 @@ from collections.abc import Iterator
 
 import pytest
 from confluent_kafka import Producer
-
 from holdfast import Cluster
 
 

@@ -61,7 +61,7 @@ def holdfast_session(pytestconfig: pytest.Config, holdfast_options: dict[str, An
 
 @pytest.fixture(autouse=True)
 def _holdfast_first(request: pytest.FixtureRequest) -> None:
-    """Makes `holdfast` enclose a test's other fixtures, because pytest sets up the autouse fixtures of plugins first."""
+    """Makes `holdfast` enclose a test's other fixtures. pytest sets up the autouse fixtures of plugins first."""
     if "holdfast" in request.fixturenames:
         request.getfixturevalue("holdfast")
 
