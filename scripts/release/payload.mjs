@@ -31,7 +31,7 @@ export async function writePayload(directory, { native = false } = {}) {
 export async function payloadFiles({ native }) {
   await install();
   await build();
-  const files = ["package.json", "LICENSE", "NOTICE"];
+  const files = ["package.json", "LICENSE", "NOTICE", "seed-file.schema.json"];
   const folders = manifest.files.filter((name) => !name.startsWith("!") && !files.includes(name));
   for (const folder of folders) files.push(...filesBelow(join(root, folder)).map((name) => `${folder}/${name}`));
   const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8"));

@@ -38,6 +38,7 @@ export const SOURCES: Readonly<Record<number, string>> = {
   8: "group",
 };
 const RESPONSE_TIMEOUT_MS = 5_000;
+const RESOURCES_PER_REQUEST = 500;
 const BROKER_TYPES = new Set<ResourceType>(["broker", "broker-logger"]);
 
 /**
@@ -112,6 +113,42 @@ export async function fetchConfigs(
   const [{ errorCode, errorMessage: text, configs }] = results;
   throwIfRejected(resource, "describe-configs", errorCode, text);
   return [...configs].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** A config's value, and whether it is set on the resource itself rather than inherited. */
+export interface ActualConfig {
+  readonly value: string | null;
+  readonly isOwn: boolean;
+}
+
+export type ActualConfigs = ReadonlyMap<string, ActualConfig>;
+
+/** Returns the configs of many topics or groups. `selection` has the names of the configs for each; null means all. */
+export async function actualConfigs(
+  admin: Admin,
+  type: "topic" | "group",
+  selection: ReadonlyMap<string, readonly string[] | null>,
+): Promise<Map<string, ActualConfigs>> {
+  const link = await admin.any();
+  const found = new Map<string, ActualConfigs>();
+  for (const rest = [...selection]; rest.length > 0;) {
+    requireResourceType(link, { type, name: "" });
+    const resources = rest.splice(0, RESOURCES_PER_REQUEST).map(([resourceName, names]) => ({
+      resourceType: RESOURCE_TYPES[type],
+      resourceName,
+      configurationKeys: names && [...names],
+    }));
+    const { results } = await link.call(Apis.DescribeConfigs, { resources }, RESPONSE_TIMEOUT_MS);
+    for (const { resourceName: name, errorCode, errorMessage, configs } of results) {
+      throwIfRejected({ type, name }, "describe-configs", errorCode, errorMessage);
+      const entries = configs.map(({ name, value, configSource }): [string, ActualConfig] => [
+        name,
+        { value, isOwn: SOURCES[configSource] === type },
+      ]);
+      found.set(name, new Map(entries));
+    }
+  }
+  return found;
 }
 
 export interface ConfigChange {

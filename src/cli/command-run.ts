@@ -14,7 +14,17 @@ export interface CommandRun {
 
 /** A command that is not listed as reading counts as a change, so that `read.only` also holds for a new one. */
 const READING_VERBS = ["list", "describe", "show", "get", "check", "export", "copies", "save"];
-const READING_COMMANDS = ["status", "doctor", "env", "events", "why", "console", "backup create", "backup run"];
+const READING_COMMANDS = [
+  "status",
+  "doctor",
+  "env",
+  "events",
+  "why",
+  "console",
+  "export",
+  "backup create",
+  "backup run",
+];
 /** Commands that change something only with one of these options. */
 const CHANGING_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   consume: ["group", "share"],
@@ -38,6 +48,7 @@ export function describeRun(command: Command, name: string): void {
 }
 
 function isChange(name: string, options: OptionValues): boolean {
+  if (name === "apply" && options.check) return false;
   if (options.dryRun || READING_COMMANDS.includes(name) || READING_VERBS.includes(name.split(" ")[1])) return false;
   return CHANGING_OPTIONS[name]?.some((key) => options[key] !== undefined) ?? true;
 }

@@ -31,6 +31,8 @@ export const SECTIONS: Record<string, Record<string, readonly [summary: string, 
     control: ["control clusters with JSON-RPC", () => import("./commands/control.ts")],
   },
   Configure: {
+    apply: ["make a cluster match a file of topics, ACLs and quotas", () => import("./apply/apply-command.ts")],
+    export: ["print a cluster as such a file", () => import("./apply/export-command.ts")],
     config: ["read and change configs", () => import("./commands/config.ts")],
     schema: ["list, register and check schemas", () => import("./schemas/schema-command.ts")],
     user: ["manage users that log in with SCRAM", () => import("./commands/user.ts")],

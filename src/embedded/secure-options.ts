@@ -50,11 +50,17 @@ export interface ResolvedSecureOptions {
 }
 
 /** Resource types, by the field of `AclSpec` that selects them. */
-const RESOURCE_TYPES = { topic: "topic", group: "group", transactionalId: "transactional-id", cluster: "cluster" };
+export const RESOURCE_TYPES = {
+  topic: "topic",
+  group: "group",
+  transactionalId: "transactional-id",
+  cluster: "cluster",
+};
 const RESOURCE_FIELDS = Object.keys(RESOURCE_TYPES) as (keyof typeof RESOURCE_TYPES)[];
-const ACL_FIELDS = ["user", "operation", ...RESOURCE_FIELDS, "prefixed", "deny"];
+export const ACL_FIELDS: readonly string[] = ["user", "operation", ...RESOURCE_FIELDS, "prefixed", "deny"];
 const OPERATION_NAMES = Object.keys(OPERATIONS).filter((name) => name !== "any");
 const CLUSTER_NAME = "kafka-cluster";
+const USER_NAME = /^[\w.@-]+$/;
 
 /**
  * Validates the `secure` option. Returns null if security is off. Throws a `HoldfastError` if the
@@ -80,6 +86,11 @@ export function resolveSecureOptions(given: unknown): ResolvedSecureOptions | nu
   };
 }
 
+/** Returns whether `users` may have this name. */
+export function isSeedableUser(name: string): boolean {
+  return USER_NAME.test(name) && name !== CLIENT_USER && name !== BROKER_USER;
+}
+
 /** Validates passwords by username. Throws a `HoldfastError` that never contains a password. */
 export function resolveUsers(given: unknown = {}, subject = "The option `secure.users`"): ReadonlyMap<string, string> {
   if (!isPlainObject(given) || given instanceof Map) {
@@ -87,10 +98,10 @@ export function resolveUsers(given: unknown = {}, subject = "The option `secure.
   }
   const users = new Map<string, string>();
   for (const [name, password] of Object.entries(given)) {
-    if (!/^[\w.@-]+$/.test(name)) {
+    if (!USER_NAME.test(name)) {
       throw invalidValue(`A name in ${subject.replace(/^The/, "the")}`, name, 'letters, digits, ".", "_", "@" and "-"');
     }
-    if (name === CLIENT_USER || name === BROKER_USER) {
+    if (!isSeedableUser(name)) {
       const text = `${subject} must not contain "${name}", because the cluster creates this user. Choose another name.`;
       throw new HoldfastError("INVALID_OPTION", text);
     }

@@ -154,6 +154,7 @@ before(() => {
   writeFileSync(join(project.folder, QUICK_NPX, "npx"), '#!/bin/sh\nshift\nexec "$@"\n', { mode: 0o755 });
   writeFileSync(join(project.folder, "customers.csv"), "id;name\n1;Alice\n2;Bob\n");
   writeFileSync(join(project.folder, "seed.json"), /```json\n([^`]*)/.exec(read("docs/guide/seed-file.md"))?.[1] ?? "");
+  writeFileSync(join(project.folder, "cluster.yaml"), /```yaml\n([^`]*)/.exec(read("docs/guide/apply.md"))?.[1] ?? "");
   symlinkSync(join(root, "node_modules", "kafkajs"), join(project.folder, "node_modules", "kafkajs"));
 });
 afterEach(() => project.endAll());
@@ -225,7 +226,8 @@ test("every example is in a language that can run here, or runs elsewhere", () =
 });
 
 /** Matches the pages whose examples `.ci/run` runs: those that new users read first. */
-const IN_THE_SAMPLE = /^README|\/(ci|embedded-api|getting-started|records|running|schema-registry|seed-file)\.md$/;
+const IN_THE_SAMPLE =
+  /^README|\/(apply|ci|embedded-api|getting-started|records|running|schema-registry|seed-file)\.md$/;
 const pages = [...new Set(examples.map((example) => example.page))];
 
 for (const [index, page] of pages.entries()) {

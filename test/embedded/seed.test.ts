@@ -144,7 +144,7 @@ test("a seed that does not fit the cluster fails the start", async () => {
   const invalid: readonly [object, RegExp][] = [
     [{ topics: ["given"] }, /seed.json: the topic given is also given as an option/],
     [{ users: { shop: "secret" } }, /seed.json: users and ACLs require a secured cluster/],
-    [{ topics: ["a:1:3"] }, /seed.json: Could not create topic a: .*replication factor/i],
+    [{ users: { shop: { env: "UNSET_PASSWORD" } } }, /seed.json, line 1: the password of shop is in UNSET_PASSWORD/],
     [{ topics: [{ name: "a", records: [{ value: "", partition: 1 }] }] }, /seed.json: Topic a has no partition 1/],
   ];
   for (const [seed, message] of invalid) {

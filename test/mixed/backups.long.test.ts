@@ -7,12 +7,14 @@ import { type Files, momentFrom, Site, stop } from "../e2e/old-places/site.ts";
 import { until } from "../support/cluster.ts";
 import { buildCommit } from "../support/commit-build.ts";
 import { MAIN, type Running } from "../support/main-process.ts";
+import { sample } from "../support/variants.ts";
 
 function withoutLocks(files: Files): Files {
   return Object.fromEntries(Object.entries(files).filter(([name]) => name !== ".lock"));
 }
 
-for (const commit of COMMITS) {
+// Each commit has to be built, so the gate takes only the newest.
+for (const commit of sample(COMMITS.toReversed())) {
   const { node, orders, place, continuous } = recordingOf(commit);
   const earlier = join((await buildCommit(commit)).root, "bin", "holdfast.js");
 

@@ -1,3 +1,4 @@
+import type { Acl as CodedAcl } from "../../core/metadata/acls.ts";
 import { Apis } from "../../core/protocol/apis.ts";
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
@@ -43,23 +44,28 @@ export const EVERY_ACL: Acl = {
   permission: "any",
 };
 
-export function formatAcl({ permission, principal, operation, resourceType, resourceName, patternType }: Acl): string {
+/** Number of entries that one request may create or delete without exceeding a controller's limit. */
+export const ACLS_PER_REQUEST = 1000;
+
+export function formatAcl(acl: Acl): string {
+  const { permission, principal, operation, resourceType, resourceName, patternType, host } = acl;
   const prefix = patternType === "prefixed" ? " (prefix)" : "";
-  return `${permission} ${principal} ${operation} on ${resourceType} ${resourceName}${prefix}`;
+  const from = host === null || host === "*" ? "" : ` from ${host}`;
+  return `${permission} ${principal} ${operation} on ${resourceType} ${resourceName}${prefix}${from}`;
+}
+
+/** Returns all entries; none if the cluster has no authorizer. */
+export async function allAcls(admin: Admin): Promise<Acl[]> {
+  try {
+    return await describeAcls(admin, EVERY_ACL);
+  } catch (error) {
+    if (error instanceof Failure && error.code === "SECURITY_DISABLED") return [];
+    throw error;
+  }
 }
 
 export async function describeAcls(admin: Pick<Admin, "any">, filter: Acl): Promise<Acl[]> {
-  const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(filter);
-  const link = await admin.any();
-  const response = await link.call(Apis.DescribeAcls, {
-    resourceTypeFilter: resourceType,
-    resourceNameFilter: resourceName,
-    patternTypeFilter: patternType,
-    principalFilter: principal,
-    hostFilter: host,
-    operation,
-    permissionType: permission,
-  });
+  const response = await (await admin.any()).call(Apis.DescribeAcls, codedFilter(filter));
   throwIfRejected(response.errorCode, response.errorMessage, "Cannot list the ACLs", "describe");
   return response.resources.flatMap((resource) => resource.acls.map((acl) => toAcl({ ...resource, ...acl })));
 }
@@ -70,40 +76,40 @@ export function createAcl(admin: Admin, acl: Acl): Promise<void> {
 
 /** Creates entries with one request, because the first entry on the cluster may take away the right to create more. */
 export async function createAcls(admin: Admin, acls: readonly Acl[]): Promise<void> {
-  const creations = acls.map(withCodes).map((acl) => ({
-    resourceType: acl.resourceType,
-    resourceName: acl.resourceName ?? "",
-    resourcePatternType: acl.patternType,
-    principal: acl.principal ?? "",
-    host: acl.host ?? "*",
-    operation: acl.operation,
-    permissionType: acl.permission,
-  }));
+  const creations = acls.map(codedAcl).map(({ patternType, ...acl }) => ({ ...acl, resourcePatternType: patternType }));
   const link = await admin.anyWithController();
   const { results } = await link.call(Apis.CreateAcls, { creations });
   for (const each of results) throwIfRejected(each.errorCode, each.errorMessage, "Could not create the ACL", "alter");
 }
 
-/** Deletes the matching entries and returns them. */
-export async function deleteAcls(admin: Admin, filter: Acl): Promise<Acl[]> {
-  const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(filter);
+/** Deletes the entries that match one of the filters, and returns them. */
+export async function deleteAcls(admin: Admin, ...filters: readonly Acl[]): Promise<Acl[]> {
   const link = await admin.anyWithController();
-  const { filterResults } = await link.call(Apis.DeleteAcls, {
-    filters: [
-      {
-        resourceTypeFilter: resourceType,
-        resourceNameFilter: resourceName,
-        patternTypeFilter: patternType,
-        principalFilter: principal,
-        hostFilter: host,
-        operation,
-        permissionType: permission,
-      },
-    ],
+  const { filterResults } = await link.call(Apis.DeleteAcls, { filters: filters.map(codedFilter) });
+  return filterResults.flatMap(({ errorCode, errorMessage: text, matchingAcls }) => {
+    throwIfRejected(errorCode, text, "No ACL was deleted", "alter");
+    return matchingAcls.map(toAcl);
   });
-  const [{ errorCode, errorMessage: text, matchingAcls }] = filterResults;
-  throwIfRejected(errorCode, text, "No ACL was deleted", "alter");
-  return matchingAcls.map(toAcl);
+}
+
+/** Returns an entry as the brokers store it. */
+export function codedAcl(acl: Acl): CodedAcl {
+  const { permission, resourceName, principal, host, ...codes } = withCodes(acl);
+  const names = { resourceName: resourceName ?? "", principal: principal ?? "", host: host ?? "*" };
+  return { ...codes, ...names, permissionType: permission };
+}
+
+function codedFilter(filter: Acl) {
+  const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(filter);
+  return {
+    resourceTypeFilter: resourceType,
+    resourceNameFilter: resourceName,
+    patternTypeFilter: patternType,
+    principalFilter: principal,
+    hostFilter: host,
+    operation,
+    permissionType: permission,
+  };
 }
 
 function throwIfRejected(errorCode: number, text: string | null, what: string, needs: "describe" | "alter"): void {

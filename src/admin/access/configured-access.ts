@@ -21,6 +21,12 @@ export async function plainConfigsOf(admin: Admin, user: string): Promise<string
   return [...new Set(logins.filter(({ users }) => users.includes(user)).map(({ config }) => config))];
 }
 
+/** Returns the principals that every broker reports as super users. Apache Kafka reports none. */
+export async function superUsers(admin: Admin): Promise<string[]> {
+  const [first, ...others] = (await fetchConfiguredAccess(admin)).map((each) => each.superUsers);
+  return (first ?? []).filter((principal) => others.every((each) => each.includes(principal)));
+}
+
 /**
  * Returns why the ACLs of these principals have no effect, as one sentence each. With `goal`, only the reasons why a
  * change that should allow or forbid something would not.

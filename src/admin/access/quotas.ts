@@ -25,13 +25,20 @@ export async function alterQuotas(
   admin: Admin,
   clients: readonly QuotaClient[],
   limits: readonly QuotaChange[],
+  validateOnly = false,
 ): Promise<void> {
   const link = await admin.anyWithController();
   const entity = clients.map((each) => ({ entityType: each.type, entityName: each.name }));
   const ops = limits.map(({ name, value }) => ({ key: name, value: value ?? 0, remove: value === null }));
-  const { entries } = await link.call(Apis.AlterClientQuotas, { entries: [{ entity, ops }] });
+  const { entries } = await link.call(Apis.AlterClientQuotas, { entries: [{ entity, ops }], validateOnly });
   const [{ errorCode, errorMessage } = { errorCode: ErrorCode.NONE, errorMessage: null }] = entries;
   throwIfError(errorCode, errorMessage, "Could not change the quota", onCluster("alter-configs"));
+}
+
+/** Names the clients of a quota, as in "user ann, client-id *". The same clients always give the same text. */
+export function quotaClientsText(clients: readonly QuotaClient[]): string {
+  const names = clients.map(({ type, name }) => `${type} ${name ?? "*"}`);
+  return names.sort().reverse().join(", ");
 }
 
 function sortKey(clients: readonly QuotaClient[]): string {

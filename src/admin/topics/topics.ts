@@ -1,10 +1,11 @@
+import { PROTECTED } from "../../core/metadata/protection.ts";
 import { Apis, type ResponseOf } from "../../core/protocol/apis.ts";
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { onTopic } from "../access/rights.ts";
 import { type Admin, throwIfError } from "../admin.ts";
 import type { BrokerLink } from "../client/broker-link.ts";
-import { topicNotFound } from "../error-failure.ts";
+import { errorFailure, topicNotFound } from "../error-failure.ts";
 import { isDeleted, waitOnEveryBroker } from "../every-broker.ts";
 import type { RecordSource } from "../records/record-source.ts";
 import type { TopicReport } from "../reports.ts";
@@ -78,23 +79,8 @@ export async function createTopic(
   ifNotExists: boolean,
   replicas: readonly (readonly number[])[] = [],
 ): Promise<CreatedTopic> {
-  const request = {
-    topics: [
-      {
-        name: topic.name,
-        numPartitions: topic.partitions ?? -1,
-        replicationFactor: topic.replicationFactor ?? -1,
-        assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds: [...brokerIds] })),
-        configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
-      },
-    ],
-    timeoutMs: CONTROLLER_TIMEOUT_MS,
-  };
   const { name } = topic;
-  const [result] = await sendMutation(admin, [name], async (link) => {
-    const { throttleTimeMs, topics } = await link.call(Apis.CreateTopics, request, RESPONSE_TIMEOUT_MS);
-    return { throttleTimeMs, results: topics };
-  });
+  const [result] = await sendCreations(admin, [{ ...topic, configs, replicas }], false);
   const { errorCode, errorMessage, topicId, numPartitions: partitions, replicationFactor } = result;
   const created = !(errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && ifNotExists);
   if (created) throwIfError(errorCode, errorMessage, `Could not create topic ${name}`, onTopic("create", name));
@@ -113,6 +99,50 @@ export async function createTopic(
     replicationFactor: requested.replicationFactor ?? -1,
     created,
   };
+}
+
+export interface NewTopic extends TopicSpec {
+  readonly configs: Readonly<Record<string, string>>;
+  readonly replicas?: readonly (readonly number[])[];
+}
+
+/** Creates topics with one request, and returns the error for each that was not created, by its name. */
+export async function createTopics(
+  admin: Admin,
+  topics: readonly NewTopic[],
+  validateOnly: boolean,
+): Promise<Map<string, Failure>> {
+  const failed = (await sendCreations(admin, topics, validateOnly)).filter((each) => each.errorCode !== ErrorCode.NONE);
+  return new Map(
+    failed.map(({ name, errorCode, errorMessage }) => [
+      name,
+      errorFailure(errorCode, errorMessage, `Could not create topic ${name}`, onTopic("create", name)),
+    ]),
+  );
+}
+
+function sendCreations(
+  admin: Admin,
+  wanted: readonly NewTopic[],
+  validateOnly: boolean,
+): Promise<ResponseOf<typeof Apis.CreateTopics>["topics"]> {
+  const entries = wanted.map(({ name, partitions, replicationFactor, configs, replicas = [] }) => ({
+    name,
+    numPartitions: partitions ?? -1,
+    replicationFactor: replicationFactor ?? -1,
+    assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds: [...brokerIds] })),
+    // Apache Kafka does not know the config for protection, so its default is left out.
+    configs: Object.entries(configs).flatMap(([config, value]) =>
+      config === PROTECTED && value === "false" ? [] : { name: config, value },
+    ),
+  }));
+  const names = wanted.map(({ name }) => name);
+  return sendMutation(admin, names, async (link, remaining) => {
+    const topics = entries.filter(({ name }) => remaining.includes(name));
+    const request = { topics, timeoutMs: CONTROLLER_TIMEOUT_MS, validateOnly };
+    const response = await link.call(Apis.CreateTopics, request, RESPONSE_TIMEOUT_MS);
+    return { throttleTimeMs: response.throttleTimeMs, results: response.topics };
+  });
 }
 
 export async function deleteTopics(admin: Admin, names: readonly string[]): Promise<void> {
@@ -140,7 +170,12 @@ export async function deleteTopicAndWait(admin: Admin, name: string): Promise<vo
 }
 
 /** Adds partitions to a topic. `count` is the new total. A topic that the cluster depends on needs `allowsInternal`. */
-export async function addPartitions(admin: Admin, name: string, count: number, allowsInternal = false): Promise<void> {
+export async function addPartitions(
+  admin: Admin,
+  name: string,
+  count: number,
+  { allowsInternal = false, validateOnly = false } = {},
+): Promise<void> {
   const [contents] = allowsInternal ? [] : internalContents([name]);
   if (contents !== undefined)
     throw new Failure(
@@ -150,7 +185,7 @@ export async function addPartitions(admin: Admin, name: string, count: number, a
   const request = {
     topics: [{ name, count, assignments: null }],
     timeoutMs: CONTROLLER_TIMEOUT_MS,
-    validateOnly: false,
+    validateOnly,
   };
   const [{ errorCode, errorMessage }] = await sendMutation(admin, [name], (link) =>
     link.call(Apis.CreatePartitions, request, RESPONSE_TIMEOUT_MS),

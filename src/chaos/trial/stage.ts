@@ -4,6 +4,7 @@ import type { RecordPorts } from "../../admin/client/client-runtime.ts";
 import { coordinatorOf } from "../../admin/groups/groups.ts";
 import { ProducerTransaction } from "../../admin/records/producer-transaction.ts";
 import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import type { WantedSchema } from "../../admin/registry/wanted-schemas.ts";
 import { createTopic } from "../../admin/topics/topics.ts";
 import { listTransactions } from "../../admin/transactions.ts";
 import { awakeRuntime } from "../../cluster/awake-runtime.ts";
@@ -16,7 +17,7 @@ import { HoldfastError } from "../../embedded/error.ts";
 import type { ProduceOptions } from "../../embedded/records.ts";
 import { RemoteAccess } from "../../embedded/remote-access.ts";
 import { ClusterSeed } from "../../embedded/seed/cluster-seed.ts";
-import { parseSeedSchema, registerSchemas, type SeedSchema } from "../../embedded/seed/seed-schemas.ts";
+import { parseSeedSchema, registerSchemas } from "../../embedded/seed/seed-schemas.ts";
 import { PARTITIONS } from "../inputs/templates.ts";
 import type { Plan, Source } from "../plan/plan.ts";
 
@@ -88,7 +89,7 @@ export class Stage {
         ? null
         : await ClusterSeed.load(nameOf("seedFile"), seedFile, { topics, readyTimeoutMs: READY_TIMEOUT_MS });
     const encodings = new Map<string, ProduceOptions>();
-    const schemas: SeedSchema[] = [];
+    const schemas: WantedSchema[] = [];
     for (const source of options.sources) {
       const [value, key] = [chooseSchema(options, source, "schema"), chooseSchema(options, source, "keySchema")];
       encodings.set(source.topic, { schema: value.choice, keySchema: key.choice });
@@ -196,7 +197,7 @@ function chooseSchema(
   options: Plan,
   source: Source,
   option: "schema" | "keySchema",
-): { choice: string | undefined; schemas: SeedSchema[] } {
+): { choice: string | undefined; schemas: WantedSchema[] } {
   const [, file, message = ""] = /^(.*\.(?:avsc|proto|json))(#.*)?$/i.exec(source[option] ?? "") ?? [];
   if (file === undefined) return { choice: source[option], schemas: [] };
   const subject = `${source.topic}-${option === "schema" ? "value" : "key"}`;

@@ -60,21 +60,17 @@ function parseAddress(value: string): string {
 
 async function list(options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const [{ describeQuotas }, output] = await Promise.all([
+    const [{ describeQuotas, quotaClientsText }, output] = await Promise.all([
       import("../../admin/access/quotas.ts"),
       import("../output/output.ts"),
     ]);
     const { quotas } = await describeQuotas(admin);
     if (options.json) return output.printJson(quotas);
     const rows = quotas.flatMap(({ clients, limits }) =>
-      limits.map(({ name, value }) => [clients.map(clientText).join(", "), name, String(value)]),
+      limits.map(({ name, value }) => [quotaClientsText(clients), name, String(value)]),
     );
     if (rows.length > 0) output.print(output.table(["client", "quota", "value"], rows));
   });
-}
-
-function clientText({ type, name }: QuotaClient): string {
-  return `${type} ${name ?? DEFAULT_CLIENT}`;
 }
 
 async function set(words: readonly string[], options: QuotaOptions): Promise<void> {
@@ -115,9 +111,8 @@ async function requireQuotas(
   clients: readonly QuotaClient[],
   wanted: readonly QuotaChange[],
 ): Promise<void> {
-  const { describeQuotas } = await import("../../admin/access/quotas.ts");
+  const { describeQuotas, quotaClientsText: textOf } = await import("../../admin/access/quotas.ts");
   const { refuseUnlessForced } = await import("../missed-target.ts");
-  const textOf = (each: readonly QuotaClient[]): string => each.map(clientText).sort().join(", ");
   const own = (await describeQuotas(admin)).quotas.find((each) => textOf(each.clients) === textOf(clients));
   const missing = wanted.filter(({ name }) => !own?.limits.some((each) => each.name === name));
   const problems = missing.map(

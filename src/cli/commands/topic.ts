@@ -209,7 +209,7 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
     if (hasChanges) await confirmConfigChange(admin, resource, changes, options);
     // Validate the configs first, so that no partitions are added if a config is invalid.
     if (hasChanges && partitions !== undefined) await alterConfigs(admin, resource, changes, true);
-    if (partitions !== undefined) await addPartitions(admin, name, partitions, options.internal);
+    if (partitions !== undefined) await addPartitions(admin, name, partitions, { allowsInternal: options.internal });
     if (hasChanges) await alterConfigs(admin, resource, changes);
     if (options.json) {
       printJson({

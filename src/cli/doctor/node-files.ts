@@ -1,3 +1,4 @@
+import type { WantedGroup } from "../../admin/apply/wanted.ts";
 import { describeDiskError } from "../../core/base/system-error.ts";
 import { groupDefinitions, topicDefinitions } from "../../core/config/catalogue.ts";
 import { ConfigRules } from "../../core/config/config-rules.ts";
@@ -17,7 +18,7 @@ import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.ts"
 import { checkAdoptable } from "../../core/storage/directories/directory-owner.ts";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.ts";
 import { StorageError } from "../../core/storage/storage-error.ts";
-import type { Seed, SeedGroup } from "../../embedded/seed/seed-file.ts";
+import type { Seed } from "../../embedded/seed/seed-file.ts";
 import { kafkaDefaults } from "../../embedded/switching/kafka-defaults.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { TlsContexts } from "../../runtime/network/tls-contexts.ts";
@@ -130,7 +131,7 @@ function checkNode(ports: Ports, options: ServeOptions, seed: Seed | null = null
 
 function checkSeed(config: NodeConfig, { topics, groups }: Seed): MoveFinding[] {
   const rules = new ConfigRules(config);
-  const check = (kind: "topic" | "group", { name, configs }: SeedGroup): MoveFinding[] => {
+  const check = (kind: "topic" | "group", { name, configs }: WantedGroup): MoveFinding[] => {
     const error = rules.validate(ConfigResource[kind], name, new Map(Object.entries(configs)));
     return error === null ? [] : [finding("warning", "seed", `${kind} ${name}: ${error.message}`, "Correct the seed.")];
   };

@@ -100,10 +100,19 @@ function matchesResource({ patternType, resourceName }: Acl, name: string): bool
 
 /** Returns who may read a topic, besides the super users. `isOpen` is `allow.everyone.if.no.acl.found`. */
 export function readersOf(topic: string, acls: Iterable<Acl>, isOpen: boolean): Readers {
-  const own = [...acls].filter((acl) => acl.resourceType === AclResource.topic && matchesResource(acl, topic));
-  if (own.length === 0 && isOpen) return EVERYONE;
-  const reads = own.filter(({ operation }) => operation === AclOperation.read || operation === AclOperation.all);
-  const withPermission = (type: number): Acl[] => reads.filter(({ permissionType }) => permissionType === type);
+  return holdersOf(AclOperation.read, aclsOn(AclResource.topic, topic, acls), isOpen);
+}
+
+/** Returns those of the ACLs that apply to a resource. */
+export function aclsOn(resourceType: number, name: string, acls: Iterable<Acl>): Acl[] {
+  return [...acls].filter((acl) => acl.resourceType === resourceType && matchesResource(acl, name));
+}
+
+/** Returns the clients that the ACLs of one resource grant an operation, without those for which another implies it. */
+export function holdersOf(operation: number, acls: readonly Acl[], isOpen: boolean): Readers {
+  if (acls.length === 0 && isOpen) return EVERYONE;
+  const matching = acls.filter((acl) => acl.operation === operation || acl.operation === AclOperation.all);
+  const withPermission = (type: number): Acl[] => matching.filter(({ permissionType }) => permissionType === type);
   return { allowed: withPermission(AclPermission.allow), denied: withPermission(AclPermission.deny) };
 }
 

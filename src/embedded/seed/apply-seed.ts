@@ -1,9 +1,15 @@
+import { ACLS_PER_REQUEST, createAcls } from "../../admin/access/acls.ts";
+import { describeQuotas } from "../../admin/access/quotas.ts";
 import { DeniedFailure } from "../../admin/access/rights.ts";
 import type { Admin } from "../../admin/admin.ts";
+import { quotaChanges } from "../../admin/apply/changes.ts";
+import { Ownership } from "../../admin/apply/ownership.ts";
+import { sendStep } from "../../admin/apply/steps.ts";
 import { topicExists } from "../../admin/lookups.ts";
 import { LATEST, offsetsAt } from "../../admin/records/partition-offsets.ts";
 import { OutOfOrderFailure, RecordSender } from "../../admin/records/record-sender.ts";
 import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
+import type { QuotaReport } from "../../admin/reports.ts";
 import { topicDifferences } from "../../admin/topics/topic-differences.ts";
 import { partitionForKey } from "../../core/base/partitioner.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
@@ -21,6 +27,8 @@ import { recordSeeded, unappliedAccess } from "./seeded-access.ts";
  */
 const SEED_PRODUCER_ID = 2 ** 52;
 
+const MIN_ISR = "min.insync.replicas";
+
 export interface SeedTarget {
   readonly access: ClusterAccess;
   readonly accessControl: Pick<AccessControl, "createUser" | "createAcl">;
@@ -32,11 +40,11 @@ export interface SeedTarget {
 }
 
 /**
- * Creates missing schemas, topics and ACLs, sets new passwords and the groups' configs, and writes the
+ * Creates missing schemas, topics, quotas and ACLs, sets new passwords and the groups' configs, and writes the
  * records of topics that never had any. Applying a seed again adds nothing, not even a deleted user, password or ACL.
  */
 export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
-  const { topics, schemas, groups } = seed;
+  const { topics, schemas, groups, quotas = [] } = seed;
   const { access, accessControl, timeoutMs, warn } = target;
   const client = new ClusterClient(access);
   const hasAccess = seed.users.size + seed.acls.length > 0;
@@ -56,8 +64,14 @@ export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
     const changes = Object.entries(configs).map(([key, value]) => ({ name: key, value }));
     await client.alterGroup(name, changes, timeoutMs);
   }
-  // ACLs come last, because they may take rights away from this client.
-  for (const acl of acls) await client.retry(() => accessControl.createAcl(acl), timeoutMs);
+  if (quotas.length > 0) await client.retry((admin) => addQuotas(admin, quotas, warn), timeoutMs);
+  // ACLs come last, because they may take rights away from this client. Brokers apply them in order, so it is enough to
+  // wait for the last one.
+  for (const rest = acls.slice(0, -1); rest.length > 0;) {
+    const next = rest.splice(0, ACLS_PER_REQUEST);
+    await client.retry((admin) => createAcls(admin, next), timeoutMs);
+  }
+  for (const acl of acls.slice(-1)) await client.retry(() => accessControl.createAcl(acl), timeoutMs);
   if (hasAccess) await client.retry((admin) => recordSeeded(admin, seed, warn), timeoutMs);
 }
 
@@ -65,11 +79,35 @@ export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
 async function warnOfDifferences(admin: Admin, topic: SeedTopic, warn: SeedTarget["warn"]): Promise<void> {
   try {
     for (const text of await topicDifferences(admin, topic, topic.configs))
-      warn(`${text} A seed does not change existing topics, but \`holdfast topic alter\` does.`);
+      warn(`${text} A seed does not change existing topics, but \`holdfast apply\` does.`);
   } catch (error) {
     if (!(error instanceof DeniedFailure)) throw error;
     warn(`Topic ${topic.name} exists, and was not compared with the seed. ${error.message}`);
   }
+}
+
+/** Sets the limits that the cluster lacks, and warns of those that have another value. */
+async function addQuotas(admin: Admin, wanted: readonly QuotaReport[], warn: SeedTarget["warn"]): Promise<void> {
+  for (const change of quotaChanges(wanted, (await describeQuotas(admin)).quotas, new Ownership([]))) {
+    for (const { name, from, to } of change.values)
+      if (from !== null)
+        warn(
+          `The quota ${name} of ${change.name} is ${from} instead of ${to}. A seed does not change existing quotas, but \`holdfast apply\` does.`,
+        );
+    const values = change.values.filter(({ from }) => from === null);
+    const [failure] = values.length === 0 ? [] : (await sendStep(admin, [{ ...change, values }], false)).values();
+    if (failure !== undefined) throw failure;
+  }
+}
+
+/** Returns a seed whose topics need at most this number of brokers, if it is portable. */
+export function fitted(seed: Seed, brokers: number): Seed {
+  const fit = ({ replicationFactor, configs, ...topic }: SeedTopic): SeedTopic => ({
+    ...topic,
+    replicationFactor: replicationFactor && Math.min(replicationFactor, brokers),
+    configs: Number(configs[MIN_ISR]) > brokers ? { ...configs, [MIN_ISR]: String(brokers) } : configs,
+  });
+  return seed.isPortable ? { ...seed, topics: seed.topics.map(fit) } : seed;
 }
 
 async function writeRecords(admin: Admin, topic: SeedTopic, { access, now, warn }: SeedTarget): Promise<void> {

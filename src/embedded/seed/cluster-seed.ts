@@ -6,7 +6,7 @@ import { AccessControl } from "../access-control.ts";
 import { HoldfastError } from "../error.ts";
 import type { ReadyCluster } from "../options.ts";
 import { RemoteAccess } from "../remote-access.ts";
-import { applySeed } from "./apply-seed.ts";
+import { applySeed, fitted } from "./apply-seed.ts";
 import { readSeedFile, type Seed } from "./seed-file.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -68,7 +68,13 @@ export class ClusterSeed {
     const views = new BrokerViews({ host: plan.host, brokers: plan.brokers, isUp: () => true, runtime });
     try {
       const accessControl = new AccessControl(plan, await access.admin(), views, timeoutMs);
-      await applySeed(seed, { access, accessControl, timeoutMs, now: Math.floor(cluster.now()), warn });
+      await applySeed(fitted(seed, plan.brokers.length), {
+        access,
+        accessControl,
+        timeoutMs,
+        now: Math.floor(cluster.now()),
+        warn,
+      });
     } catch (error) {
       if (error instanceof Failure) throw new Failure(`${label}: ${error.message}`, error.advice, error.exitCode);
       if (!(error instanceof HoldfastError)) throw error;

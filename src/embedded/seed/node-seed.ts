@@ -18,7 +18,7 @@ import { TlsContexts } from "../../runtime/network/tls-contexts.ts";
 import { createNodePorts } from "../../runtime/process/ports.ts";
 import { wallMs } from "../../runtime/time/real-time.ts";
 import { RemoteAccess } from "../remote-access.ts";
-import { applySeed } from "./apply-seed.ts";
+import { applySeed, fitted } from "./apply-seed.ts";
 import type { Seed } from "./seed-file.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -26,7 +26,7 @@ const POLL_MS = 100;
 
 /**
  * Applies a seed through the inter-broker listener of a ready node, with that node's login. If
- * `expectsOthers`, first waits until there are enough brokers for the new topics.
+ * `expectsOthers`, first waits until there are enough brokers for the new topics. Otherwise, a file's get one replica.
  */
 export async function seedNode(
   seed: Seed,
@@ -43,6 +43,8 @@ export async function seedNode(
       await waitForReplicas(admin, name, replicationFactor ?? config.number("default.replication.factor"), warn);
     if (expectsOthers && seed.schemas.length > 0)
       await waitForReplicas(admin, SCHEMAS_TOPIC, config.number("offsets.topic.replication.factor"), warn);
+    if (!expectsOthers && seed.isPortable && seed.topics.some(({ replicationFactor }) => (replicationFactor ?? 1) > 1))
+      warn("The seed asks for several replicas, but new topics get one, because this is the only broker.");
     const accessControl = {
       async createUser(user: string, password: string): Promise<void> {
         for (const { name } of SCRAM_MECHANISMS)
@@ -50,7 +52,13 @@ export async function seedNode(
       },
       createAcl: (acl: Acl) => createAcl(admin, acl),
     };
-    await applySeed(seed, { access, accessControl, timeoutMs: TIMEOUT_MS, now: wallMs(), warn });
+    await applySeed(expectsOthers ? seed : fitted(seed, 1), {
+      access,
+      accessControl,
+      timeoutMs: TIMEOUT_MS,
+      now: wallMs(),
+      warn,
+    });
   } finally {
     access.close();
   }

@@ -1,4 +1,5 @@
 import { tokenize } from "../../schemas/json-text.ts";
+import { type Place, placeText } from "./seed-places.ts";
 
 /** An object or array that is being read. */
 interface Level {
@@ -17,7 +18,7 @@ const MAX_DEPTH = 8;
  * `topics[0].records`, or null if there is none. Parsing would keep only the last of them. `text`
  * must be valid JSON.
  */
-export function findRepeatedName(text: string): string | null {
+export function findRepeatedName(text: string): Place | null {
   const levels: Level[] = [];
   let previous = "";
   for (const token of tokenize(text)) {
@@ -29,7 +30,8 @@ export function findRepeatedName(text: string): string | null {
       const name: string = JSON.parse(previous);
       level.member = name;
       const isRepeated = level.names.has(name);
-      if (isRepeated && (name === "base64" || !RECORD_DATA.test(placeOf(levels.slice(0, -1))))) return placeOf(levels);
+      if (isRepeated && (name === "base64" || !RECORD_DATA.test(placeText(placeOf(levels.slice(0, -1))))))
+        return placeOf(levels);
       level.names.add(name);
     }
     previous = token;
@@ -37,7 +39,6 @@ export function findRepeatedName(text: string): string | null {
   return null;
 }
 
-function placeOf(levels: readonly Level[]): string {
-  const steps = levels.map(({ member }) => (typeof member === "number" ? `[${member}]` : `.${member}`));
-  return steps.join("").slice(1);
+function placeOf(levels: readonly Level[]): Place {
+  return levels.map(({ member }) => member);
 }

@@ -41,7 +41,18 @@ test("the error for an invalid seed names the place, but no password", () => {
     ],
     ['{"acls":[{"user":"x","operation":"read","topic":"a"}]}', /^acls\[0\].user is "x", .* a name in `users`/],
     ['{"groups":["g"]}', /^groups\[0\] is "g", but must be an object with a `name` and `configs`/],
-    ['{"groups":[{"name":"g","configs":{"a":1}}]}', /^groups\[0\].configs, for a, is 1, but must be a string/],
+    ['{"groups":[{"name":"g","configs":{"a":null}}]}', /^groups\[0\].configs, for a, is null, but must be a string/],
+    [
+      '{"users":{"shop":{"password":"canary"}}}',
+      /^users.shop must be a password, or an object with the name of a [^"]*$/,
+    ],
+    ['{"owns":[""]}', /^owns is \[""\], but must be an array of prefixes/],
+    [
+      '{"acls":[{"principal":"ann","operation":"read","topic":"a"}]}',
+      /^acls\[0\].principal is "ann", but must be a type/,
+    ],
+    ['{"quotas":[{"limits":{}}]}', /^quotas\[0\] is .* with `user`, `clientId`, both of these, or `ip`/],
+    ['{"quotas":[{"ip":"*","limits":{"a":0}}]}', /^quotas\[0\].limits.a is 0, but must be a number above 0/],
     [withRecord('{"id":1}'), /^topics\[0\].records\[0\] is \{"id":1\}, but must be .* with a `value`/],
     [withRecord('{"value":1,"partition":2}'), /partition is 2, but must be a partition number below 2/],
     [withRecord('{"value":1,"timestamp":-1}'), /timestamp is -1, but must be a time/],
@@ -55,8 +66,13 @@ test("a seed with any one token replaced is accepted or rejected with an explana
   const record = { key: "k", value: { base64: "" }, headers: [{ key: "h", value: 1 }], partition: 0, timestamp: 1 };
   const text = JSON.stringify({
     topics: ["a:1", { name: "b", configs: { c: "d" }, records: ["v", record] }],
-    users: { u: "p" },
-    acls: [{ user: "u", operation: "read", topic: "a" }],
+    users: { u: "p", v: { env: "V" } },
+    acls: [
+      { user: "u", operation: "read", topic: "a" },
+      { principal: "User:w", host: "::1", operation: ["read"], group: "g" },
+    ],
+    quotas: [{ user: "u", limits: { a: 1 } }],
+    owns: ["a"],
   });
   for (const { index, 0: token } of text.matchAll(/"[^"]*"|./g)) {
     for (const other of ["", "null", "-1", "1e999", "[]", "{}", '""', '"__proto__"', "[null,"]) {

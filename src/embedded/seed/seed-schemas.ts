@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { RegistryAccess } from "../../admin/registry/registry-access.ts";
-import type { NewSchema } from "../../admin/registry/registry-reports.ts";
 import { detectSchemaType, parseReference } from "../../admin/registry/schema-choice.ts";
+import { registerIfNew, type WantedSchema } from "../../admin/registry/wanted-schemas.ts";
 import { decodeTextFile } from "../../core/config/file-text.ts";
 import { messageOf } from "../../runtime/failure.ts";
 import { parseMembers } from "../../schemas/json-text.ts";
@@ -11,17 +11,12 @@ import { HoldfastError } from "../error.ts";
 import { invalidValue, isPlainObject } from "../options.ts";
 import { requireFields } from "../secure-options.ts";
 
-export interface SeedSchema extends NewSchema {
-  readonly subject: string;
-  readonly compatibility: string | undefined;
-}
-
 const FIELDS = ["subject", "schema", "file", "type", "references", "compatibility"];
 const TYPES = ["AVRO", "PROTOBUF", "JSON"] as const;
 const CODE = "INVALID_OPTION";
 
 /** Parses an item of `schemas`, whose `file` is relative to `folder`. Throws a `HoldfastError` if it is invalid. */
-export function parseSeedSchema(place: string, text: string, folder: string): SeedSchema {
+export function parseSeedSchema(place: string, text: string, folder: string): WantedSchema {
   const given: unknown = JSON.parse(text);
   if (!isPlainObject(given) || "schema" in given === "file" in given)
     throw invalidValue(place, given, "an object with a `subject`, and either `schema` or `file`");
@@ -45,15 +40,9 @@ export function parseSeedSchema(place: string, text: string, folder: string): Se
 }
 
 /** Registers the schemas in order. A schema that its subject has or has had changes nothing. */
-export async function registerSchemas(schemas: readonly SeedSchema[], access: RegistryAccess): Promise<void> {
+export async function registerSchemas(schemas: readonly WantedSchema[], access: RegistryAccess): Promise<void> {
   const { subjects } = new (await import("../../admin/registry/schema-registry.ts")).SchemaRegistry(access);
-  for (const each of schemas) {
-    const { subject, compatibility } = each;
-    if (await subjects.hasHad(subject, each)) continue;
-    if (compatibility !== undefined && compatibility !== (await subjects.level(subject)))
-      await subjects.setLevel(subject, compatibility);
-    await subjects.register(subject, each);
-  }
+  for (const each of schemas) await registerIfNew(subjects, each);
 }
 
 export function optionalText(place: string, value: unknown): string | undefined {

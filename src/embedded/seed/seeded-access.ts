@@ -1,4 +1,4 @@
-import { type Acl, describeAcls, EVERY_ACL, formatAcl } from "../../admin/access/acls.ts";
+import { type Acl, allAcls, formatAcl } from "../../admin/access/acls.ts";
 import { ALL_BROKERS, digestOf, passwordDigestOf, readDigests } from "../../admin/access/seeded-digests.ts";
 import { describeUsers } from "../../admin/access/users.ts";
 import type { Admin } from "../../admin/admin.ts";
@@ -15,11 +15,7 @@ export async function unappliedAccess(admin: Admin, seed: Access, warn: Warn): P
   const seeded = await readDigests(admin);
   if (seeded.size === 0) return seed;
   const users = (await describeUsers(admin)).map(({ user }) => user);
-  const acls = await describeAcls(admin, EVERY_ACL).catch((error: unknown) => {
-    // A cluster with users need not have an authorizer.
-    if (!(error instanceof Failure) || error.code !== "SECURITY_DISABLED") throw error;
-    return [];
-  });
+  const acls = await allAcls(admin);
   const [existing, wanted] = [byDigest([...users, ...acls]), byDigest(entriesOf(seed))];
   for (const digest of seeded) {
     const entry = existing.get(digest) ?? wanted.get(digest);
