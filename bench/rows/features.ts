@@ -2,7 +2,7 @@ import { registryStartCost } from "../startup.ts";
 import type { Rows } from "./row.ts";
 import { STANDBY } from "./standby.ts";
 
-/** Backups, tiers, the registry, the event feed and the simulator. */
+/** Backups, `apply`, tiers, the registry, the event feed and the simulator. */
 export const FEATURES: Rows = {
   backup: {
     isOnDemand: true,
@@ -20,6 +20,25 @@ export const FEATURES: Rows = {
     },
   },
   ...STANDBY,
+  apply: {
+    isOnDemand: true,
+    figures: {
+      "apply: creating 2,000 topics and 10,000 ACLs": { unit: "s", better: "lower", bound: "" },
+      "listing them": { unit: "s", better: "lower", bound: "" },
+      "a plan from JSON, against listing": { unit: "×", better: "lower", bound: "≤ 3" },
+      "a plan from YAML, against listing": { unit: "×", better: "lower", bound: "≤ 3" },
+    },
+    measure: async (engine): Promise<Record<string, number>> => {
+      if (engine === "kafka") return {};
+      const { creation, listing, jsonPlan, yamlPlan } = await (await import("../apply.ts")).applyTimes();
+      return {
+        "apply: creating 2,000 topics and 10,000 ACLs": creation,
+        "listing them": listing,
+        "a plan from JSON, against listing": jsonPlan / listing,
+        "a plan from YAML, against listing": yamlPlan / listing,
+      };
+    },
+  },
   tiered: {
     isOnDemand: true,
     figures: {

@@ -16,8 +16,8 @@ test("only these commands work on a read-only cluster", async () => {
     return (command.getOptionValue("run") as CommandRun).changes === null ? name : [];
   });
   const expected = `acl list, backup create, backup run, broker list, broker moves, config describe, config list, console,
-    consume, dlq list, dlq show, doctor, env, events, group describe, group export, group list, quota list,
-    retention show, schema check, schema compatibility, schema get, schema list, snapshot save, status, topic describe,
+    consume, dlq list, dlq show, doctor, env, events, export, group describe, group export, group list,
+    quota list, retention show, schema check, schema compatibility, schema get, schema list, snapshot save, status, topic describe,
     topic list, trace, transaction describe, transaction list, undo copies, undo list, user list, why`;
   assert.deepEqual(reading.sort(), expected.split(/,\s+/));
 });
