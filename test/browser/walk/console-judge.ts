@@ -126,7 +126,9 @@ function undoes(changes: readonly Change[], { label }: Press, { history, after }
 function reportsItsOutcome(changes: readonly Change[], press: Press, { view, requests }: Step): string[] {
   const { label } = press;
   const part = view.pressedPart;
-  if (view.address !== press.address) return [];
+  // The facts leave out the topics that the brokers write to by themselves.
+  const isUnwatched = isBookkeeping(press.part?.fields["To topic"] ?? press.heading);
+  if (view.address !== press.address || isUnwatched) return [];
   const isReadLost = requests.some((each) => each.isLost && !mayWrite(each));
   if (part === null) {
     const promisesChange = /^(Create|Delete|Register|Add|Send)/.test(label) && requests.some(mayWrite);

@@ -54,7 +54,8 @@ const TOPIC: Case = { path: "/topics?topic=t", shown: { summary: ["Records | 9",
 const GROUP: Case = { path: "/groups?group=a", heading: "a", shown: { lagRows: ["t-0 | 7 | 2 Why?"] } };
 
 test("the console's judge accepts changes that were asked for and are reported", () => {
-  for (const each of [SENT, RESET, TOPIC, GROUP]) assert.equal(judge(each), "");
+  const unwatched: Case = { ...SENT, heading: "_schemas", changed: [] };
+  for (const each of [SENT, RESET, TOPIC, GROUP, unwatched]) assert.equal(judge(each), "");
 });
 
 test("the console's judge rejects each kind of false page", () => {
