@@ -296,3 +296,21 @@ test("nothing is sent while the registry is down, and an old schema is not repor
   await button(page, "Register").click();
   await expect(page.getByRole("dialog").getByRole("alert")).toContainText("This is already version 1 of typed-value");
 });
+
+test("a new subject is registered without the spaces around its name", async (t) => {
+  const registry = new MockRegistry();
+  const service = await mockService((request) => registry.respond(request));
+  const server = await serveConsole(stage.cluster, "127.0.0.1", 0, { schemaRegistry: service.url });
+  const page = await stage.page("schemas", { server });
+  t.after(async () => {
+    await page.context().close();
+    await server.close();
+    service.close();
+  });
+  await button(page, "Register a schema").click();
+  await page.getByLabel("Subject", { exact: true }).fill(" padded-value ");
+  await page.getByLabel("Schema", { exact: true }).fill(avroRecord("id"));
+  await button(page, "Register").click();
+  await expect(page).toHaveURL(/subject=padded-value$/);
+  await expect(page.locator(".lede")).toContainText("1 version");
+});

@@ -249,7 +249,9 @@ interface RegisterDialogProps {
 /** Renders a dialog that registers a schema after checking its compatibility. */
 function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
   const navigate = useNavigate();
-  const [name, setName] = useState(subject);
+  const [typedName, setName] = useState(subject);
+  // No serializer would find a new subject with a space around its name, and no list would show why.
+  const name = subject || typedName.trim();
   const [chosenType, setType] = useState((latest?.type ?? null) as NewSchema["type"] | null);
   const [schema, setSchema] = useState(latest?.schema ?? "");
   const type = chosenType ?? detectSchemaType(schema) ?? "AVRO";
@@ -294,7 +296,7 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
         <label className="field">
           <span>Subject</span>
           <input
-            value={name}
+            value={typedName}
             placeholder="orders-value"
             disabled={subject !== ""}
             onChange={(event) => setName(event.target.value)}
