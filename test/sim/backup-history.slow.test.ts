@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KafkaSource } from "../../src/admin/backup/kafka-source.ts";
 import { createBackup } from "../../src/backup/create.ts";
+import { objectName } from "../../src/backup/object-files.ts";
 import { GRACE_MS } from "../../src/backup/repository-writer.ts";
 import { momentText, type Round, roundName } from "../../src/backup/rounds/round.ts";
 import { verifyTimeline } from "../../src/backup/rounds/verification.ts";
@@ -233,4 +234,19 @@ test("run replaces nothing but the reserve and its lease, and uses no id twice",
     written.filter((name, at) => !name.startsWith("objects/") && written.indexOf(name) < at),
     [],
   );
+});
+
+test("verify reads a base that never got a round, because --at can select it", async () => {
+  const rounds = await RoundsScene.start();
+  const { store, source } = rounds;
+  await rounds.base();
+  await rounds.write("a=1");
+  const { manifest } = await rounds.do((admin) => createBackup(admin, store, { source, isBase: true }));
+  await rounds.round();
+  const name = objectName(manifest.logs.find(({ topic }) => topic === "t")?.chunks[0] ?? assert.fail());
+  store.objects.delete(name);
+  await assert.rejects(rounds.restored({ at: manifest.takenAt }), /is missing/);
+  assert.match((await verify(rounds)).join(), new RegExp(`^${name} is missing`));
+  store.objects.delete(manifestName(2));
+  assert.match((await verify(rounds)).join(), /^backups\/000002.json is damaged or missing/);
 });

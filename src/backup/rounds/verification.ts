@@ -1,5 +1,7 @@
 import type { Failure } from "../../runtime/failure.ts";
-import type { Damage } from "../repository.ts";
+import { liveIn } from "../catalogue/catalogue.ts";
+import { Damage } from "../repository.ts";
+import { manifestName } from "../store.ts";
 import { distinct, type KnownRounds, NOT_NEEDED, Presence } from "./presence.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -12,6 +14,14 @@ export async function verifyTimeline(timeline: Timeline, onProgress: (bytes: num
   for (const chain of timeline.live) {
     groups.push(await presence.missingInChain(chain));
     known.clear();
+  }
+  // A time can select a backup without rounds too.
+  for (const { id } of liveIn(timeline.catalogue)) {
+    if (timeline.live.some(({ base }) => base === id)) continue;
+    const manifest = await rounds.repository.manifest(id);
+    groups.push(
+      manifest ? await presence.missingInBackup(manifest) : [new Damage(manifestName(id), "damaged or missing")],
+    );
   }
   if (head.damage !== null) groups.push([head.damage]);
   const firsts = new Set(groups.map((group) => group[0]?.object));
