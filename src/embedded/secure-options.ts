@@ -1,6 +1,7 @@
 import { OPERATIONS } from "../admin/access/acl-operations.ts";
 import type { Acl } from "../admin/access/acls.ts";
 import { BROKER_USER, CLIENT_USER } from "../cluster/security/cluster-security.ts";
+import { findSimilarName } from "../core/config/similar-name.ts";
 import { HoldfastError, type HoldfastErrorCode } from "./error.ts";
 import { invalidValue, isPlainObject } from "./options.ts";
 
@@ -167,9 +168,10 @@ export function requireFields(
 ): void {
   const unknown = Object.keys(given).find((name) => !fields.includes(name));
   if (unknown === undefined) return;
+  const meant = findSimilarName(unknown, fields);
   throw new HoldfastError(
     code,
-    `${subject} has the field \`${unknown}\`, but each field must be one of ${fields.join(", ")}.`,
+    `${subject} has the field \`${unknown}\`, but each field must be one of ${fields.join(", ")}.${meant === null ? "" : ` Did you mean \`${meant}\`?`}`,
   );
 }
 

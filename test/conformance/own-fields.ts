@@ -149,7 +149,13 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
   },
   {
     message: "DescribeCluster",
-    fields: ["Request.includeApplications", "Response.applications", "Request.boundsOf", "Response.bounds"],
+    fields: [
+      "Request.includeApplications",
+      "Request.includeBriefFailures",
+      "Response.applications",
+      "Request.boundsOf",
+      "Response.bounds",
+    ],
     purpose: "requests that keep failing, and groups in trouble",
     decision: 103,
   },

@@ -7,6 +7,7 @@ import { securedRuntime } from "../../src/admin/client/client-security.ts";
 import { Holdfast, type Snapshot } from "../../src/index.ts";
 import { searchApply } from "../support/apply-search.ts";
 import { CommandLine } from "../support/command-line.ts";
+import { kafkaJsWith } from "../support/embedded-logins.ts";
 import { sampleSize } from "../support/variants.ts";
 
 // HOLDFAST_TEST_SEED chooses the first seed of the search.
@@ -117,7 +118,8 @@ test("what is impossible stops the run before its first change, and names its li
 test("deletions and a shorter retention show what would go, and need --yes", async () => {
   assertEnds(await apply(FITTING.replace("ms: -1", "ms: 60000")), 2, /! shop.orders: .* deletes .*1 record/, /--yes/);
   const empty = "owns: [shop.]\ntopics: []\n";
-  assertEnds(await apply(empty), 0, /matches/);
+  assertEnds(await apply(empty), 0, /has everything in FILE/);
+  assertEnds(await apply(empty, "--check"), 1, /^- topic shop.orders/, /apply --prune` makes/);
   assertEnds(await apply("topics: []", "--prune"), 2, /--prune needs `owns`/);
   assertEnds(
     await apply(empty, "--prune"),
@@ -156,12 +158,12 @@ test("a failed run says what it has done, and the next one does the rest", async
 
 test("a user who may only read can check, export and see a plan, but changes nothing", async () => {
   const deployer = { user: "deployer" };
-  assertEnds(await apply(FITTING, "--check --prune", deployer), 0, /matches/);
+  assertEnds(await apply(FITTING, "--check", deployer), 0, /matches/);
   const { stdout } = await holdfast("export --prefix shop.", deployer);
   assert.match(stdout, /shop.billing: \{ env: SHOP_BILLING_PASSWORD \}/);
   assertEnds(await apply(stdout, "--prune", deployer), 0, /matches/);
   const file = withTopic("shop.refunds");
-  assertEnds(await apply(file, "--dry-run", deployer), 0, /^\+ topic shop.refunds/, /could not make or check/);
+  assertEnds(await apply(file, "--dry-run", deployer), 0, /^\+ topic shop.refunds/, /may not make all changes/);
   assertEnds(await apply(file, "", deployer), 1, /lacks Create on topic shop.refunds/, /Nothing was changed/);
   assertEnds(await apply("topics: [hidden]", "--check", deployer), 1, /lacks Describe on topic hidden/);
 });
@@ -192,9 +194,39 @@ test("a password changes only with --set-passwords, and is never printed", async
     ).close();
   };
   assertEnds(await apply(FITTING, "", { env }), 0, /passwords of existing users .* stay as they are/);
+  const placeholder = FITTING.replace("{ env: BILLING_PASSWORD }", "$" + "{BILLING_PASSWORD}");
+  assertEnds(await apply(placeholder, "--set-passwords", { env }), 2, /line 9: .* looks like a variable/);
   await logIn("first");
   assertEnds(await apply(FITTING, "--set-passwords", { env }), 0, /^(?!.*canary).*password: from \$BILLING_PASSWORD/s);
   await logIn("canary");
+});
+
+test("a plan points out entries that can hardly be meant", async () => {
+  const file = FITTING.replace("topic: shop.orders", "topic: shop.order")
+    .replace("replicas: 1", "replicas: 2")
+    .replace("user: shop.billing, limits", "user: shop.biling, limits");
+  assertEnds(
+    await apply(file, "--dry-run"),
+    0,
+    /no topic shop.order\./,
+    /no user shop.biling/,
+    /min.insync.replicas of shop.orders is 2/,
+  );
+  assertEnds(
+    await apply(FITTING.replace("read, topic", "write, group"), "--dry-run"),
+    1,
+    /No request needs write on a group/,
+  );
+  assertEnds(await apply(FITTING.replace("partitions", "partitons")), 2, /line 4: .* Did you mean `partitions`/);
+});
+
+test("a test that starts from the file is told which right its client lacks", async () => {
+  const producer = kafkaJsWith(await cluster.login({ user: "shop.billing" })).producer();
+  await producer.connect();
+  await assert.rejects(producer.send({ topic: "shop.orders", messages: [{ value: "new" }] }));
+  await producer.disconnect();
+  const message = /User shop.billing lacks the right Write on topic shop.orders/;
+  await assert.rejects(cluster.waitFor("records", { topic: "shop.orders", count: 2 }, 100), { message });
 });
 
 test("schemas are registered in order, and an incompatible one stops the run", async () => {

@@ -54,3 +54,16 @@ export function aclMistakes(acls: readonly (NamedResource & { readonly principal
     ...new Set(acls.flatMap((acl) => [principalMistake(acl.principal ?? "") ?? [], resourceMistake(acl) ?? []].flat())),
   ];
 }
+
+/** The operations that requests need on these types of resources. */
+const USED_OPERATIONS: Readonly<Record<string, readonly string[] | undefined>> = {
+  group: ["all", "read", "describe", "delete", "describe-configs", "alter-configs"],
+  "transactional-id": ["all", "write", "describe", "two-phase-commit"],
+};
+
+/** Returns a sentence if no request needs this operation on this type of resource. */
+export function operationMistake({ resourceType, operation }: { resourceType: string; operation: string }): string[] {
+  const used = USED_OPERATIONS[resourceType];
+  if (used === undefined || used.includes(operation)) return [];
+  return [`No request needs ${operation} on a ${resourceType}. Use one of ${used.join(", ")}.`];
+}

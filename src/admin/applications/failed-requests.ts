@@ -17,12 +17,15 @@ type BrokerReport = NonNullable<DescribeClusterResponse["applications"]>;
 export type Counted = BrokerReport["failures"][number];
 
 /** Returns each broker's report by its id; null if it is silent, Apache Kafka or an earlier release. */
-export async function fetchApplicationReports(admin: Admin): Promise<Map<number, BrokerReport | null>> {
+export async function fetchApplicationReports(
+  admin: Admin,
+  field: "includeApplications" | "includeBriefFailures" = "includeApplications",
+): Promise<Map<number, BrokerReport | null>> {
   const ask = async (id: number): Promise<BrokerReport | null> => {
     try {
       const link = await admin.broker(id);
       if ((link.versionOf(Apis.DescribeCluster) ?? 0) < FIRST_VERSION) return null;
-      return (await link.call(Apis.DescribeCluster, { includeApplications: true }, TIMEOUT_MS)).applications;
+      return (await link.call(Apis.DescribeCluster, { [field]: true }, TIMEOUT_MS)).applications;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       return null;
@@ -30,6 +33,13 @@ export async function fetchApplicationReports(admin: Admin): Promise<Map<number,
   };
   const ids = (await admin.metadata([])).brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
   return new Map(await Promise.all(ids.map(async (id) => [id, await ask(id)] as const)));
+}
+
+/** Returns a sentence for each right that a client has been denied in the last two minutes, the newest first. */
+export async function describeDenials(admin: Admin): Promise<string[]> {
+  const reports = await fetchApplicationReports(admin, "includeBriefFailures");
+  const incidents = failureIncidents(reports.values(), admin.runtime.wallMs());
+  return incidents.flatMap(({ cause, message }) => (cause === "denied" ? message : []));
 }
 
 /** Returns one incident for what several brokers report, the newest first. */

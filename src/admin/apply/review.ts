@@ -6,7 +6,7 @@ import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
 import { OPERATIONS } from "../access/acl-operations.ts";
 import { fetchClusterOperations, fetchTopicOperations } from "../access/allowed-operations.ts";
 import { ineffectiveAclNotes, superUsers } from "../access/configured-access.ts";
-import { aclMistakes } from "../access/mistakes.ts";
+import { aclMistakes, operationMistake } from "../access/mistakes.ts";
 import { DeniedFailure, isDenial, onCluster, onTopic } from "../access/rights.ts";
 import { deletionObstacles } from "../access/users.ts";
 import type { Admin } from "../admin.ts";
@@ -68,7 +68,7 @@ export class Review {
     if (change.type === "acl") {
       for (const each of step)
         if (each.type === "acl" && each.action === "create")
-          for (const text of aclMistakes([each.entry])) this.refuse(each, text);
+          for (const text of [...aclMistakes([each.entry]), ...operationMistake(each.entry)]) this.refuse(each, text);
     } else if (change.type === "schema") await this.checkSchema(change);
     else if (change.type === "user") await this.checkUser(change);
     else if (change.type === "topic" && change.action === "update") await this.checkTopic(change);

@@ -9,7 +9,7 @@ export function define(): Command {
     .addOption(schemaRegistryOption())
     .option("--dry-run", "show what would change, and whether the cluster would accept it")
     .addOption(
-      new Option("--check", "change nothing, and fail if the cluster differs from the file").conflicts([
+      new Option("--check", "change nothing, and fail if a run with --prune would").conflicts([
         "dryRun",
         "yes",
         "setPasswords",

@@ -1,9 +1,10 @@
 import type { Admin } from "../../admin/admin.ts";
+import { likelyMistakes } from "../../admin/apply/likely-mistakes.ts";
 import { type ApplyTarget, type Plan, planChanges } from "../../admin/apply/plan.ts";
 import { type Problem, Review } from "../../admin/apply/review.ts";
 import { type Outcome, runPlan } from "../../admin/apply/run.ts";
 import type { Subjects } from "../../admin/registry/subjects.ts";
-import { type ClusterFile, readClusterFile } from "../../embedded/seed/seed-file.ts";
+import { type ClusterFile, readClusterFile, rejectPlaceholders } from "../../embedded/seed/seed-file.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { wallMs } from "../../runtime/time/real-time.ts";
 import { canConfirm, confirmPlan } from "../confirm.ts";
@@ -25,6 +26,7 @@ const PROGRESS_MS = 5000;
 
 export async function applyFile(path: string, options: ApplyOptions): Promise<void> {
   const file = await readClusterFile(path);
+  await rejectPlaceholders(file, path);
   if (options.prune && file.wanted.owns.length === 0)
     throw new Failure(
       `--prune needs \`owns\` in ${path}.`,
@@ -35,8 +37,10 @@ export async function applyFile(path: string, options: ApplyOptions): Promise<vo
 }
 
 async function applyTo(target: ApplyTarget, path: string, file: ClusterFile, options: ApplyOptions): Promise<void> {
-  const { check = false, dryRun = false, prune: prunes = false, setPasswords: setsPasswords = false, json } = options;
+  const { check = false, dryRun = false, setPasswords: setsPasswords = false, json } = options;
   const { wanted } = file;
+  // Whatever appears among the owned names is drift too.
+  const prunes = options.prune === true || check;
   const plan = await planChanges(target, wanted, { prunes, setsPasswords });
   const review = check ? null : await Review.of(target, wanted, plan);
   const textOf = async ({ change, text }: Problem): Promise<string> => {
@@ -48,19 +52,31 @@ async function applyTo(target: ApplyTarget, path: string, file: ClusterFile, opt
     dryRun && each.isOwnLack ? "unchecked" : "refused",
   );
   const problems = await Promise.all(refused.map(textOf));
-  const notes = [...(review?.notes ?? []), ...uncheckedNotes(unchecked), ...passwordNotes(file, plan, options)];
+  const notes = [
+    ...likelyMistakes(wanted, plan.changes),
+    ...(review?.notes ?? []),
+    ...uncheckedNotes(unchecked),
+    ...passwordNotes(file, plan, options),
+  ];
   const reportsAfter = (outcome?: Outcome): ChangeReport[] =>
     plan.changes.map((change) => reportOf(change, review, outcome?.statuses.get(change) ?? "not done"));
   const planned = reportsAfter();
   const lines = planLines(planned).join("\n");
-  if (!json) print(planned.length === 0 ? `The cluster matches ${path}.` : `${lines}\n\n${summaryOf(planned)}.`);
+  const unchanged =
+    prunes || wanted.owns.length === 0
+      ? `The cluster matches ${path}.`
+      : `The cluster has everything in ${path}. --check and --prune also find what the file lacks.`;
+  if (!json) print(planned.length === 0 ? unchanged : `${lines}\n\n${summaryOf(planned)}.`);
   for (const text of notes) note(text);
   let outcome: Outcome | undefined;
   try {
     if (problems.length > 0) throw new Failure(problems.join("\n"), "Nothing was changed.");
     if (planned.length === 0) return;
     if (check)
-      throw new Failure(`The cluster differs from ${path}.`, "`holdfast apply` without --check makes these changes.");
+      throw new Failure(
+        `The cluster differs from ${path}.`,
+        `\`holdfast apply${wanted.owns.length > 0 ? " --prune" : ""}\` makes these changes.`,
+      );
     const destructive = planned.filter(({ isDestructive }) => isDestructive).length;
     const warning = `${counted(destructive, "change")} would delete or expose something`;
     if (dryRun) return note(`Nothing was changed.${destructive > 0 ? ` ${warning}, which needs --yes.` : ""}`);
@@ -99,10 +115,17 @@ async function runUntilSignal(
   return runPlan(target, wanted, plan, { prunes, signal: interruption.signal, onProgress });
 }
 
-function uncheckedNotes([first, ...others]: readonly Problem[]): string[] {
-  if (first === undefined) return [];
-  const more = others.length === 0 ? "" : ` (and ${others.length} more)`;
-  return [`This run could not make or check all changes, so the plan may hide errors and losses: ${first.text}${more}`];
+function uncheckedNotes(problems: readonly Problem[]): string[] {
+  const { passwords = [], rights = [] } = Object.groupBy(problems, ({ change }) =>
+    change?.type === "user" ? "passwords" : "rights",
+  );
+  const more = rights.length > 1 ? ` (and ${rights.length - 1} more)` : "";
+  return [
+    ...passwords.map(({ text }) => `${text} The run that makes the changes needs it.`),
+    ...rights
+      .slice(0, 1)
+      .map(({ text }) => `This user may not make all changes, so the plan may hide errors and losses: ${text}${more}`),
+  ];
 }
 
 /** A changed password must not seem to have been applied. */

@@ -41,6 +41,8 @@ export const OWN_REQUEST_FIELDS = {
   listIdleTransactions: struct("2+", { nullable: "2+", default: null, tag: 10_071 }).of(IDLE_FILTER),
   pruneTransactions: struct("2+", { nullable: "2+", default: null, tag: 10_072 }).of(IDLE_FILTER),
   includeApplications: bool("2+", { tag: 10_090 }),
+  /** Like `includeApplications`, but with the recent failures that have not lasted. */
+  includeBriefFailures: bool("2+", { tag: 10_095 }),
   /** The partitions whose bounds a group coordinator needs from their leader. */
   boundsOf: struct("2+", { nullable: "2+", default: null, tag: 10_092 }).of({
     topics: array("2+").of({

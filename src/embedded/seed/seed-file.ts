@@ -64,15 +64,28 @@ export const TOPIC_FIELDS = [
 ];
 const RECORD_FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 const CODE = "INVALID_OPTION";
+const YAML_NAME = /\.ya?ml$/i;
+/** How shells and templates refer to a variable. */
+const PLACEHOLDER = /^(\$[A-Z_][A-Z\d_]*|\$\{.*\}|\$\(.*\)|\{\{.*\}\}|%\w+%)$/;
 
 /** Reads the file that the option `source` names, for a start. Throws a usage `Failure` that names the invalid field. */
 export async function readSeedFile(source: string, path: string): Promise<Seed> {
   const label = `${source} ${path}`;
   const file = await readClusterFile(path, label);
+  // A node that has started from such a file in JSON must go on starting.
+  if (YAML_NAME.test(path)) await rejectPlaceholders(file, label);
   const user = file.wanted.users?.find(({ password }) => password === null);
   if (user === undefined) return file;
   const text = `${label}, line ${await file.lineOf(user)}: the password of ${user.name} is in ${user.variable}, which is not set.`;
   throw new Failure(text, "", ExitCode.usage);
+}
+
+/** Throws a usage `Failure` if a password in the file looks like a reference, which anybody could guess. */
+export async function rejectPlaceholders({ wanted, lineOf }: ClusterFile, label: string): Promise<void> {
+  const user = wanted.users?.find(({ variable, password }) => variable === null && PLACEHOLDER.test(password ?? ""));
+  if (user === undefined) return;
+  const text = `${label}, line ${await lineOf(user)}: the password of ${user.name} looks like a variable, but a file's text is never substituted.`;
+  throw new Failure(text, 'To take it from the environment, write { "env": "NAME" }.', ExitCode.usage);
 }
 
 /** Reads a seed file, in YAML if its name says so. Throws a usage `Failure` that begins with `label` and names the line. */
@@ -87,7 +100,7 @@ export async function readClusterFile(path: string, label = path): Promise<Clust
   const lineAt = async (place: Place): Promise<number> =>
     (await (finder ??= import("./seed-yaml.ts").then(({ lineFinder }) => lineFinder(text))))(place);
   try {
-    const json = /\.ya?ml$/i.test(path) ? (await import("./seed-yaml.ts")).yamlToJson(text) : text;
+    const json = YAML_NAME.test(path) ? (await import("./seed-yaml.ts")).yamlToJson(text) : text;
     const seed = parseSeed(json, dirname(path), process.env);
     return {
       ...seed,

@@ -16,7 +16,10 @@ export function yamlToJson(text: string): string {
   if (problem !== undefined) {
     const { line, col } = lineCounter.linePos(problem.pos[0]);
     const kind = problem.code.toLowerCase().replaceAll("_", " ");
-    throw new HoldfastError("INVALID_OPTION", `invalid YAML at line ${line}, column ${col} (${kind}).`);
+    throw new HoldfastError(
+      "INVALID_OPTION",
+      `invalid YAML at line ${line}, column ${col} (${kind}). Check the indentation, brackets and quotes up to there.`,
+    );
   }
   visit(document, {
     Scalar(_, node) {

@@ -1,4 +1,5 @@
 import type { Admin } from "../../admin/admin.ts";
+import { describeDenials } from "../../admin/applications/failed-requests.ts";
 import { NotAcceptedFailure } from "../../admin/client/connection-advice.ts";
 import { listGroups } from "../../admin/groups/groups.ts";
 import { COORDINATOR_ADVICE, describeCoordinatorMove } from "../../admin/why/why-coordinator.ts";
@@ -23,6 +24,7 @@ import { misspellingOf } from "./topic-names.ts";
 /** Most time that the brokers get to add to the message of a failed wait, in ms. */
 const LOOKUP_MS = 1_000;
 const MAX_GROUPS = 3;
+const MAX_DENIALS = 3;
 const FAULTS_HEADING = "What happened to the cluster:";
 
 /** Returns a heading and a list of the faults that may concern `subject`; no lines if there are none. */
@@ -95,7 +97,7 @@ export async function explainTimeout(
   return [...faultLines(access.history, subject), ...lines];
 }
 
-/** Adds what the brokers show about a misspelt topic, moved coordinators and hidden records to `lines`. */
+/** Adds what the brokers show about a misspelt topic, moved coordinators, denied clients and hidden records to `lines`. */
 async function lookUp(
   access: ClusterAccess,
   subject: Subject,
@@ -109,6 +111,8 @@ async function lookUp(
   const meant = topic === undefined ? null : misspellingOf(topic, metadata.topics);
   if (meant !== null) lines.push(`There is a topic with a similar name: ${meant}.`);
   const lookups = [addCoordinatorMoves(admin, metadata, subject, history, lines)];
+  if (admin.runtime.sasl !== undefined)
+    lookups.push(describeDenials(admin).then((found) => void lines.push(...found.slice(0, MAX_DENIALS))));
   const partitions = (metadata.topics.find(({ name }) => name === topic)?.partitions ?? [])
     .filter(({ partitionIndex, leaderId }) => leaderId >= 0 && partitionIndex === (partition ?? partitionIndex))
     .map(({ partitionIndex }) => ({ topic: topic ?? "", partition: partitionIndex }));

@@ -97,9 +97,10 @@ export class FailureSeries {
     return isNew;
   }
 
-  incidents(): (ClientFailure & { count: number; lastedMs: number })[] {
+  /** With `includesBrief`, also returns the recent failures that have not lasted long enough to be incidents. */
+  incidents(includesBrief = false): (ClientFailure & { count: number; lastedMs: number })[] {
     const nowMs = this.clock.monotonicMs();
-    return [...this.confirmed.values(), ...this.outdated.values()]
+    return [...this.confirmed.values(), ...this.outdated.values(), ...(includesBrief ? this.candidates.values() : [])]
       .filter((series) => !this.hasEnded(series, nowMs))
       .map(({ latest, count, firstMs }) => ({ ...latest, count, lastedMs: Math.round(nowMs - firstMs) }));
   }

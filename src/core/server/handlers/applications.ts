@@ -3,13 +3,16 @@ import { principalText } from "../../security/principal.ts";
 import type { BrokerCall } from "../front/private-call.ts";
 
 /** Responds with the applications that are in trouble, as far as the caller may describe them. */
-export function respondWithApplications({ request, scope }: BrokerCall<"includeApplications">): void {
+export function respondWithApplications({
+  request,
+  scope,
+}: BrokerCall<"includeApplications" | "includeBriefFailures">): void {
   const { groupWatch } = scope;
   const { clientFailures } = scope.services;
   const may = (operation: "describe" | "read", type: number, name: string): boolean =>
     scope.authorizer?.allows(request.caller, AclOperation[operation], type, name) ?? true;
   const seesClients = may("describe", AclResource.cluster, CLUSTER_NAME);
-  const failures = clientFailures.incidents().flatMap((each) => {
+  const failures = clientFailures.incidents(request.body.includeBriefFailures).flatMap((each) => {
     const { resourceType, resource, user } = each;
     const isOwn = user === principalText(request.caller.principal);
     const seesResource = may("describe", resourceType, resource);

@@ -47,6 +47,7 @@ const CASES: Readonly<Record<string, Case>> = {
   pruneTransactions: { rights: [["alter"]], answer: /"partitionCount"/ },
   "undo list": { rights: [], answer: /"entries"/ },
   includeApplications: { order: true, rights: [], answer: /"failures"/ },
+  includeBriefFailures: { order: true, rights: [], answer: /"failures"/ },
   boundsOf: { order: { topics: [{ topic: "gone", partitions: [{}] }] }, rights: NODE, answer: /"end":-1/ },
   includeHttpPort: { order: true, rights: [], answer: /"brokers":\[\]/ },
   "undo restore": {

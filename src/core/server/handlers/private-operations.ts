@@ -141,6 +141,7 @@ export const PRIVATE_OPERATIONS: {
     { field: "restorePositions", needs: RULES.kept, handle: asTask(restorePositions) },
     { field: "listKept", needs: RULES.kept, handle: asTask(listKept) },
     { field: "includeApplications", needs: () => [], handle: respondWithApplications },
+    { field: "includeBriefFailures", needs: () => [], handle: respondWithApplications },
     { field: "boundsOf", needs: RULES.bounds, handle: respondWithBounds },
     { field: "includeHttpPort", needs: () => [], handle: respondWithHttpPort },
     PROBE_DISKS,
