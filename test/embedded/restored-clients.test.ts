@@ -285,6 +285,21 @@ describe("faults that are left over", () => {
     await cluster.healAll();
   });
 
+  test("a snapshot omits a revived topic while a broker is down", async (t) => {
+    const leftover = await Admin.connect(cluster.bootstrapServers, "billing");
+    t.after(() => leftover.close());
+    await cluster.createTopic("invoices");
+    await cluster.deleteTopic("invoices");
+    await (await leftover.broker(2)).call(Apis.Metadata, {
+      topics: [{ name: "invoices" }],
+      allowAutoTopicCreation: true,
+    });
+    await cluster.waitFor("isr", { topic: "invoices", isr: [1, 2, 3] });
+    await cluster.broker(1).kill();
+    await cluster.restore(await cluster.snapshot());
+    assert.equal((await listTopics(cluster)).includes("invoices"), false);
+  });
+
   test("a restore and skipped time succeed during a network partition, which stays in effect", async () => {
     await using _partition = await cluster.partition([1], [2, 3]);
     await cluster.restore(seeded);

@@ -3,11 +3,11 @@ import { Apis } from "../../core/protocol/apis.ts";
 import type { ClientConnection, Request } from "../../core/server/front/request.ts";
 import { isRequestFor } from "./requests.ts";
 
-/** The requests that a producer sends although it has no records. */
-const IDLE_APIS: ReadonlySet<number> = new Set(
+/** The requests of a producer without transactions, apart from Metadata. */
+const PRODUCER_APIS: ReadonlySet<number> = new Set(
   [
     ...[Apis.ApiVersions, Apis.SaslHandshake, Apis.SaslAuthenticate, Apis.InitProducerId],
-    ...[Apis.GetTelemetrySubscriptions, Apis.PushTelemetry],
+    ...[Apis.Produce, Apis.GetTelemetrySubscriptions, Apis.PushTelemetry],
   ].map(({ key }) => key),
 );
 
@@ -15,8 +15,10 @@ interface Entry {
   readonly clientId: string;
   /** Timers of the run of the connection's broker. */
   readonly timers: Timers;
-  /** Whether all requests so far were those of an idle producer. */
-  isIdle: boolean;
+  /** Whether all requests so far were those of a producer without transactions. */
+  isProducer: boolean;
+  /** The producer's last request; null for other clients. */
+  last: Request | null;
 }
 
 /** The connections of applications to an in-process cluster. */
@@ -29,13 +31,14 @@ export class ClientConnections {
     const { connection } = request;
     let entry = this.entries.get(connection);
     if (entry === undefined) {
-      entry = { clientId: request.clientId ?? "", timers, isIdle: true };
+      entry = { clientId: request.clientId ?? "", timers, isProducer: true, last: null };
       this.entries.set(connection, entry);
       connection.observe({ onConnectionClosed: () => this.entries.delete(connection) });
     }
-    entry.isIdle &&= isRequestFor(Apis.Metadata, request)
+    entry.isProducer &&= isRequestFor(Apis.Metadata, request)
       ? request.body.allowAutoTopicCreation
-      : IDLE_APIS.has(request.api.key);
+      : PRODUCER_APIS.has(request.api.key);
+    entry.last = entry.isProducer ? request : null;
   }
 
   /** Call this when the run of a broker has ended, because its connections send no notification. */
@@ -52,12 +55,15 @@ export class ClientConnections {
     return new Set([...this.cutOff, ...this.entries.values().map(({ clientId }) => clientId)]);
   }
 
-  /** Closes a client's idle connections, which makes it refresh its metadata. Returns whether it had any. */
+  /** Closes a producer's idle connections, which makes it refresh its metadata. Returns whether it has connections. */
   closeIdle(clientId: string, reason: string): boolean {
     const idle = [...this.entries].filter(
-      ([{ authentication }, entry]) => entry.isIdle && entry.clientId === clientId && authentication.isComplete,
+      ([{ authentication }, entry]) => entry.isProducer && entry.clientId === clientId && authentication.isComplete,
     );
-    for (const [connection, { timers }] of idle) timers.schedule(0, { onTimer: () => connection.reject(reason) });
+    for (const [connection, entry] of idle) {
+      // A producer that misses a response would write its records again.
+      entry.timers.schedule(0, { onTimer: () => entry.last?.isDone && connection.reject(reason) });
+    }
     return idle.length > 0;
   }
 }

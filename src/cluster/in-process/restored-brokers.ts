@@ -24,12 +24,13 @@ export function groupMembers(brokers: readonly InProcessBroker[]): Members {
   return new Map(brokers.flatMap(({ node }) => [...(node?.groups?.memberIds() ?? [])]));
 }
 
-/** Returns whether all brokers are up, and none has ever stored a record of the topic. */
+/** Returns whether each partition of a topic has a running in-sync replica, and none has ever had a record. */
 export function isKnownEmpty(brokers: readonly InProcessBroker[], topic: string): boolean {
-  return brokers.every(({ node, image }) =>
-    (image?.topics.byName.get(topic)?.partitions ?? []).every(
-      ({ index }) => node !== null && (node.replicas?.partition(topic, index)?.log?.appendEndOffset ?? 0) === 0,
-    ),
+  const running = brokers.filter(({ node }) => node !== null);
+  return (latestImage(brokers)?.topics.byName.get(topic)?.partitions ?? []).every(
+    ({ index, isr }) =>
+      running.some(({ plan }) => isr.includes(plan.id)) &&
+      running.every(({ node }) => (node?.replicas?.partition(topic, index)?.log?.appendEndOffset ?? 0) === 0),
   );
 }
 

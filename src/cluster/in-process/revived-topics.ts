@@ -39,12 +39,12 @@ export class RevivedTopics {
   private readonly leftovers = new Map<string, Set<string>>();
   /** The topics that a cleanup has removed, and that only leftover clients have asked for since. */
   private removed = new Set<string>();
-  /** Id of the client that has revived each of the removed topics. */
-  private readonly revived = new Map<string, string>();
+  /** Ids of the clients that have asked for each revived topic. The first one has revived it. */
+  private readonly revived = new Map<string, Set<string>>();
   /** Time until which each topic's explicit creation goes ahead of Metadata requests, in served ms. */
   private readonly creating = new Map<string, number>();
-  /** Id of the client that has not seen a replaced topic yet, by topic. */
-  private readonly outdated = new Map<string, string>();
+  /** Ids of the clients that have not seen a replaced topic yet, by topic. */
+  private readonly outdated = new Map<string, Set<string>>();
 
   constructor(access: TopicAccess, connections: ClientConnections) {
     this.access = access;
@@ -99,14 +99,15 @@ export class RevivedTopics {
   }
 
   private onAutoCreation(topic: string, clientId: string): void {
-    if (this.outdated.get(topic) === clientId) this.outdated.delete(topic);
+    this.outdated.get(topic)?.delete(clientId);
     if (!this.removed.has(topic)) return;
     if (!this.leftovers.get(topic)?.has(clientId)) this.settle(topic);
-    else if (!this.access.exists(topic)) this.revived.set(topic, clientId);
+    else if (this.revived.has(topic)) this.revived.get(topic)?.add(clientId);
+    else if (!this.access.exists(topic)) this.revived.set(topic, new Set([clientId]));
   }
 
-  /** Returns the id of the client that has revived each provisional topic. */
-  private provisional(): Map<string, string> {
+  /** Returns the entries of `revived` whose topics are still provisional. */
+  private provisional(): Map<string, Set<string>> {
     return new Map([...this.revived].filter(([topic]) => this.access.isEmpty(topic)));
   }
 
@@ -133,7 +134,7 @@ export class RevivedTopics {
   }
 
   private explanation({ name = "", errorCode }: { name?: string; errorCode?: number }): { errorMessage?: string } {
-    const clientId = this.revived.get(name);
+    const [clientId] = this.revived.get(name) ?? [];
     if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS || clientId === undefined) return {};
     return {
       errorMessage: `Topic '${name}' already exists. A restore or reset had removed it, but the client "${clientId}" was still connected and has created it again. Close that client at the end of its test.`,
@@ -141,16 +142,18 @@ export class RevivedTopics {
   }
 
   /**
-   * Delays the response until the clients that revived the `replaced` topics have asked for them again. Otherwise they
+   * Delays the response until the clients that know the `replaced` topics have asked for them again. Otherwise they
    * would spread their next records over the partitions of the provisional topics.
    */
-  private withRefresh(request: Creation, replaced: ReadonlyMap<string, string>, timers: Timers): Creation {
+  private withRefresh(request: Creation, replaced: ReadonlyMap<string, ReadonlySet<string>>, timers: Timers): Creation {
     return withResponseHandler(request, (response) => {
-      for (const [topic, clientId] of replaced)
-        if (this.connections.closeIdle(clientId, `topic ${topic} was replaced`)) this.outdated.set(topic, clientId);
+      for (const [topic, clientIds] of replaced) {
+        const closed = [...clientIds].filter((id) => this.connections.closeIdle(id, `topic ${topic} was replaced`));
+        this.outdated.set(topic, new Set(closed));
+      }
       const deadline = servedMs() + REFRESH_LIMIT_MS;
       const poll = (): void => {
-        if (servedMs() >= deadline || !replaced.keys().some((topic) => this.outdated.has(topic)))
+        if (servedMs() >= deadline || !replaced.keys().some((topic) => this.outdated.get(topic)?.size))
           request.respond(response);
         else timers.schedule(RETRY_MS, { onTimer: poll });
       };

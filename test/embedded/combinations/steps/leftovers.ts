@@ -23,8 +23,14 @@ async function leaveClient(world: World, name: string): Promise<void> {
   const topic = await namespace.createTopic({ name: LEFTOVER_TOPIC, partitions: PARTITIONS });
   model.stored.hasLeftoverTopic = true;
   assert.deepEqual(await namespace.records(topic), []);
-  if (!world.isConnected(name)) await world.connect(name, kind, topic);
-  if (kind.role === "consumer") return;
+  const isNew = !world.isConnected(name);
+  if (isNew) await world.connect(name, kind, topic);
+  if (kind.role === "consumer") {
+    // A consumer connects in the background. One that first arrives after a reset is not left over.
+    if (isNew)
+      await world.eventually(async () => void (await world.cluster.waitFor("group", { group: name, members: 1 })));
+    return;
+  }
   const values = Array.from({ length: PARTITIONS }, (_, partition) => `left-${partition}`);
   await world.client(name).send(values);
   // A producer that is not idempotent may write a record twice.
