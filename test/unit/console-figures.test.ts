@@ -139,6 +139,16 @@ test("a record that is resent without a partition goes to its key's partition", 
   assert.notEqual(partition, 0);
 });
 
+test("no record is sent to the topic of the schema registry", async () => {
+  const simulated = await withOrders();
+  const { error } = await simulated.route<{ error: string }>(
+    "/api/messages/send",
+    { topic: "_schemas", value: "x" },
+    409,
+  );
+  assert.match(error, /^Not sent. _schemas has the only copy of all schemas/);
+});
+
 test("the default of a changed config has the config's own unit, and is never the changed value", async () => {
   const simulated = await withOrders();
   const fallback = (configs: readonly ConfigEntry[], key: string) => configs.find(({ name }) => name === key)?.fallback;

@@ -9,6 +9,7 @@ import { ReplicaReads } from "../../../admin/records/replica-reads.ts";
 import { timestampCheck } from "../../../admin/records/timestamp-check.ts";
 import type { SchemaRegistry } from "../../../admin/registry/schema-registry.ts";
 import type { PartReaders } from "../../../admin/search/part-readers.ts";
+import { internalContents } from "../../../admin/topics/internal-contents.ts";
 import { nameOf } from "../../../core/base/topic-partition.ts";
 import type { CodecId } from "../../../core/ports/compression.ts";
 import type { RecordInput } from "../../../core/protocol/records/builder.ts";
@@ -230,6 +231,8 @@ async function send(
   /** Whether a tombstone must find its key. */
   mustDelete: boolean,
 ): Promise<{ topic: string; partition: number; offset: number }> {
+  const [contents] = internalContents([topic]);
+  if (contents !== undefined) throw new FieldFailure("topic", `Not sent. ${contents}`, "Choose another topic.");
   const ports = await target.recordPorts();
   return target.as("holdfast-console", async (admin) => {
     const advice = "To send it anyway, enter a partition.";
