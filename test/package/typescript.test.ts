@@ -134,7 +134,7 @@ for (const [runner, command, passed] of [
     `node node_modules/jest/bin/jest.js --rootDir order/Jest ${JEST_SETUP} --testTimeout ${HOOK_TIMEOUT} --testRegex jest.spec`,
     /Tests: +2 passed/,
   ],
-  ["node", "node --test --test-reporter=tap order/node/node.spec.mjs", /^# pass 2$/m],
+  ["node", "env -u NODE_TEST_CONTEXT node --test --test-reporter=tap order/node/node.spec.mjs", /^# pass 2$/m],
 ] as const) {
   test(`under ${runner}, the user's hooks open and close clients while the cluster is there`, async () => {
     cpSync(join(root, "test", "package", "hook-order"), join(project.folder, "order", runner), { recursive: true });
