@@ -61,9 +61,11 @@ test("a timestamp in nanoseconds is exact in a record, its text and the control 
   assert.match(toExactJson(encodeRecord(record)), new RegExp(`"timestamp":${exactTimestamp},`));
 });
 
-test("a seed file's errors quote large integers exactly", () => {
-  assert.throws(() => parseSeed(`{"topics":[{"name":"t","configs":{"retention.ms":${LONG_MAX}}}]}`), {
-    message: new RegExp(`is ${LONG_MAX}, but must be a string, such as "${LONG_MAX}"`),
+test("a seed file keeps large integers in configs, and its errors quote them exactly", () => {
+  const [{ configs }] = parseSeed(`{"topics":[{"name":"t","configs":{"retention.ms":${LONG_MAX}}}]}`).topics;
+  assert.deepEqual(configs, { "retention.ms": String(LONG_MAX) });
+  assert.throws(() => parseSeed(`{"topics":[{"name":"t","partitions":${LONG_MAX}}]}`), {
+    message: new RegExp(`is ${LONG_MAX}, but must be a whole number`),
   });
 });
 

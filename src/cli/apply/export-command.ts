@@ -5,7 +5,7 @@ import { each, nonEmpty } from "../options.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
 
 interface ExportOptions extends CommonOptions {
-  readonly prefix?: readonly string[];
+  readonly prefix: readonly string[];
   readonly only?: readonly ExportedSection[];
 }
 
@@ -17,6 +17,7 @@ export function define(): Command {
       "--prefix <prefix>",
       "only the names that begin like this, which the file then owns (repeatable)",
       each(nonEmpty("--prefix")),
+      [],
     )
     .option("--only <sections>", `only some of ${SECTIONS.join(", ")}, separated by commas`, parseSections)
     .addHelpText(
@@ -45,7 +46,7 @@ async function run(options: ExportOptions): Promise<void> {
     import("../output/output.ts"),
   ]);
   const { file, omitted } = await withAdmin(options, (admin) =>
-    exportCluster(admin, options.only ?? SECTIONS, options.prefix ?? []).catch((error: unknown) => {
+    exportCluster(admin, options.only ?? SECTIONS, options.prefix).catch((error: unknown) => {
       if (!isDenial(error)) throw error;
       throw new Failure(error.message, `${error.advice}. Or choose fewer sections with --only.`).withCode(error.code);
     }),

@@ -8,6 +8,7 @@ import { decodeTextFile } from "../../core/config/file-text.ts";
 import { formatValue } from "../../embedded/error.ts";
 import { isPlainObject } from "../../embedded/options.ts";
 import { findRepeatedName } from "../../embedded/seed/repeated-names.ts";
+import { placeText } from "../../embedded/seed/seed-places.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
 import { parseJsonTree } from "../../schemas/json-tree.ts";
 
@@ -73,7 +74,10 @@ function parseObject(text: string): Record<string, unknown> {
   if (!isPlainObject(file)) throw new Failure('it must be an object, such as {"input": "orders"}.');
   const repeated = findRepeatedName(text);
   if (repeated !== null)
-    throw new Failure(`the field ${formatValue(repeated)} is given twice.`, "Put several values into an array.");
+    throw new Failure(
+      `the field ${formatValue(placeText(repeated))} is given twice.`,
+      "Put several values into an array.",
+    );
   return file;
 }
 

@@ -1,6 +1,7 @@
 // Valid and invalid values of every option, for bad-input.test.ts.
 
 export const VALID_VALUES: Readonly<Record<string, string>> = {
+  "export --only": "topics",
   "--brokers": "3",
   "--data-dir": "/nowhere/data",
   "--from": "/nowhere/bug.snapshot",
@@ -137,6 +138,8 @@ const PORTS = [...NUMBERS, "65536"];
  * why every value is valid, or where the option is tested.
  */
 export const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
+  "export --only": ["", "topic", "topics;acls"],
+  "export --prefix": [""],
   "--brokers": [...NUMBERS, "0", "10"],
   "--data-dir": NAMES,
   "--id": [...NUMBERS, "0"],
