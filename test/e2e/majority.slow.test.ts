@@ -3,6 +3,7 @@ import { on, once } from "node:events";
 import { connect } from "node:net";
 import type { Readable } from "node:stream";
 import { after, before, test } from "node:test";
+import { Admin, findController } from "../../src/admin/admin.ts";
 import { until } from "../support/cluster.ts";
 import { CommandLine } from "../support/command-line.ts";
 import type { Running } from "../support/main-process.ts";
@@ -19,10 +20,10 @@ before(async () => {
   ({ brokers } = JSON.parse((await cluster.lines(1))[0]));
   await cli.out("fault", "kill", "2");
   await cli.out("fault", "kill", "3");
-  // The reported controller may still be one of the killed brokers, or may not have noticed yet
-  // that it lost its majority.
-  await until("the survivor knows no controller", 20_000, async () =>
-    (await cli.out("status")).includes("No controller"),
+  // `status` reports the lost majority at once, but the survivor may keep its title as controller for some seconds.
+  const admin = await Admin.connect(`${brokers[0].host}:${brokers[0].port}`);
+  await until("the survivor knows no controller", 30_000, async () => !(await findController(admin)).exists).finally(
+    () => admin.close(),
   );
 });
 after(async () => {

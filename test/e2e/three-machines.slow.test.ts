@@ -156,7 +156,7 @@ test("the guide works on three machines", { skip }, async (context) => {
     const traced = await run(`holdfast topic create traced
       holdfast trace traced --send x --json --http kafka-1:9095,kafka-2:9095,kafka-3:9095`);
     assert.match(traced, /"key":"acknowledged".*"unreachableBrokers":\[\]/);
-    await run("holdfast console --port 9081 > console.log 2>&1 & console=$!");
+    await run("touch console.log; holdfast console --port 9081 > console.log 2>&1 & console=$!");
     await until("the console has the brokers' events", 60_000, async () => {
       const token = /token=(\S+)/.exec(await run("cat console.log"))?.[1];
       const events = `curl -s --max-time 1 --oauth2-bearer ${token} 'http://127.0.0.1:9081/api/events?since=0' || true`;

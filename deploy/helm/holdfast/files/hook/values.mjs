@@ -20,7 +20,7 @@ export function checkConfigAndSeed() {
   const refusals = findings
     .filter(({ level, what }) => level === "obstacle" || what === "seed")
     .map(({ what, detail }) => (what === "seed" ? `seed: ${detail}` : detail))
-    .map((detail) => detail.replace("HOLDFAST_SEED_FILE seed.json", "seed"))
+    .map((detail) => detail.replace(/HOLDFAST_SEED_FILE seed\.json(, line \d+)?/, "seed"))
     .filter((detail) => ["seed:", ...names].some((start) => detail.startsWith(start)));
   return refusals.length > 0 ? refusals : checkReplicas();
 }
