@@ -77,7 +77,8 @@ async function joinWorkers(memberId = "ann"): Promise<ScriptedShareConsumer> {
 
 async function why(offset: number): Promise<string> {
   const { reason, message } = await cluster.why({ topic: "jobs", partition: 0, offset, group: "workers" });
-  return `${reason}: ${message}`;
+  // All tests join as "ann", so further lines may call that member a leftover of an earlier test.
+  return `${reason}: ${message.split("\n")[0]}`;
 }
 
 test("`consume --share` takes only the records that it prints, and `group` describes, resets and deletes its group", async () => {
