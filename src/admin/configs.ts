@@ -65,6 +65,12 @@ export function parseResource(text: string): Resource {
   return { type: type as ResourceType, name };
 }
 
+/** Returns the resource of one of the brokers, for configs that all should share. */
+export async function anyBroker(admin: Admin): Promise<Resource> {
+  const [{ nodeId }] = (await admin.metadata([])).brokers;
+  return { type: "broker", name: String(nodeId) };
+}
+
 export async function describeConfigs(admin: Admin, resource: Resource): Promise<ConfigReport[]> {
   const entries = await configEntries(admin, resource);
   return entries.map(({ name, value, source, readOnly, sensitive }) => {

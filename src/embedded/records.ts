@@ -341,8 +341,9 @@ function parseJson(text: string | null, subject: string, problem: string | undef
   if (text === null) return null;
   try {
     // Only the original text gives errors with the right position.
-    JSON.parse(text);
-    return JSON.parse(quoteLongNumbers(text));
+    const parsed: unknown = JSON.parse(text);
+    const quoted = quoteLongNumbers(text);
+    return quoted === text ? parsed : JSON.parse(quoted);
   } catch (cause) {
     throw new SyntaxError(problem ?? `The ${subject} is not JSON: ${(cause as Error).message}`, { cause });
   }

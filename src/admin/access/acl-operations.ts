@@ -16,3 +16,8 @@ export const OPERATIONS = {
   "describe-tokens": 14,
   "two-phase-commit": 15,
 } as const;
+
+/** Returns whether a bit mask of authorized operations, as brokers report it, has an operation. */
+export function hasOperation(mask: number, operation: keyof typeof OPERATIONS): boolean {
+  return (mask & (1 << OPERATIONS[operation])) !== 0;
+}

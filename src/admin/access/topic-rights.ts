@@ -1,7 +1,7 @@
 import { Apis } from "../../core/protocol/apis.ts";
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import type { Admin } from "../admin.ts";
-import { OPERATIONS } from "./acl-operations.ts";
+import { hasOperation } from "./acl-operations.ts";
 import { DeniedFailure, onTopic } from "./rights.ts";
 
 /** First version of Metadata that reports the operations that the user may perform on a topic. */
@@ -17,7 +17,7 @@ export async function requireTopicRight(admin: Admin, operation: "read" | "write
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true };
   const [{ response }] = await admin.queryBrokers(Apis.Metadata, request);
   const [{ errorCode, topicAuthorizedOperations: allowed }] = response.topics;
-  const isOmitted = allowed !== NOT_REPORTED && (allowed & (1 << OPERATIONS[operation])) === 0;
+  const isOmitted = allowed !== NOT_REPORTED && !hasOperation(allowed, operation);
   if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED || (errorCode === ErrorCode.NONE && isOmitted))
     throw new DeniedFailure(`Topic ${topic}`, onTopic(operation, topic));
 }

@@ -7,7 +7,7 @@ import { codedAcl, type Acl as NamedAcl } from "../access/acls.ts";
 import { superUsers } from "../access/configured-access.ts";
 import { DeniedFailure, onCluster, onTopic, type Right, rightText } from "../access/rights.ts";
 import type { Admin } from "../admin.ts";
-import { configEntries } from "../configs.ts";
+import { anyBroker, configEntries } from "../configs.ts";
 import type { Plan } from "./plan.ts";
 
 const OPEN_WITHOUT_ACL = "allow.everyone.if.no.acl.found";
@@ -72,9 +72,8 @@ function only(principal: string, { allowed, denied }: Readers): Readers {
 
 /** Returns whether resources without ACLs may be open to all. Apache Kafka lists that config, without its value, if it is set. */
 async function mayBeOpen(admin: Admin): Promise<boolean> {
-  const [{ nodeId }] = (await admin.metadata([])).brokers;
   try {
-    const entries = await configEntries(admin, { type: "broker", name: String(nodeId) }, [OPEN_WITHOUT_ACL]);
+    const entries = await configEntries(admin, await anyBroker(admin), [OPEN_WITHOUT_ACL]);
     return entries.some(({ value }) => value?.toLowerCase() !== "false");
   } catch (error) {
     if (error instanceof DeniedFailure) return true;

@@ -3,7 +3,7 @@
 import { nameOf } from "../../core/base/topic-partition.ts";
 import { PROTECTED, protectedDeletionError } from "../../core/metadata/protection.ts";
 import { Failure, NoResponseFailure } from "../../runtime/failure.ts";
-import { OPERATIONS } from "../access/acl-operations.ts";
+import { hasOperation } from "../access/acl-operations.ts";
 import { fetchClusterOperations, fetchTopicOperations } from "../access/allowed-operations.ts";
 import { ineffectiveAclNotes, superUsers } from "../access/configured-access.ts";
 import { aclMistakes, operationMistake } from "../access/mistakes.ts";
@@ -155,7 +155,7 @@ export class Review {
       const overrides = new Map([[PROTECTED, state.topicConfigs.get(name)?.get(PROTECTED)?.value ?? ""]]);
       const protection = protectedDeletionError(name, overrides);
       if (protection !== null) this.refuse(change, protection.message);
-      if (!has(operations.get(name) ?? 0, "delete"))
+      if (!hasOperation(operations.get(name) ?? 0, "delete"))
         this.refuse(change, new DeniedFailure(`Could not delete topic ${name}`, onTopic("delete", name)));
       const logs = placesOf(change).map((place) => offsets.get(nameOf(place)));
       if (logs.every((log) => log !== undefined))
@@ -172,7 +172,7 @@ export class Review {
     if (changes.length === 0) return;
     const principals = changes.flatMap((each) => (each.type === "acl" ? each.entry.principal : []));
     this.notes.push(...(await ineffectiveAclNotes(admin, principals)));
-    if (!has(await fetchClusterOperations(admin), "alter"))
+    if (!hasOperation(await fetchClusterOperations(admin), "alter"))
       return this.refuse(null, new DeniedFailure("Could not change users or ACLs", onCluster("alter")));
     const lockOut =
       principals.length === 0
@@ -184,8 +184,4 @@ export class Review {
           );
     if (lockOut !== null) this.refuse(null, lockOut);
   }
-}
-
-function has(operations: number, operation: keyof typeof OPERATIONS): boolean {
-  return (operations & (1 << OPERATIONS[operation])) !== 0;
 }

@@ -1,6 +1,6 @@
 import { DeniedFailure } from "../access/rights.ts";
 import type { Admin } from "../admin.ts";
-import { describeConfigs, type Resource } from "../configs.ts";
+import { anyBroker, describeConfigs, type Resource } from "../configs.ts";
 import { topicExists } from "../lookups.ts";
 
 /** The settings that decide what becomes of the records that are sent to a topic. */
@@ -40,11 +40,6 @@ export async function batchLimit(admin: Admin, topic: string): Promise<{ maxByte
   const [name, owner] = exists ? ["max.message.bytes", topic] : ["message.max.bytes", `broker ${resource.name}`];
   const maxBytes = Number((await configsOf(admin, resource))?.get(name));
   return maxBytes > 0 ? { maxBytes, limitName: `${name} of ${owner}` } : null;
-}
-
-async function anyBroker(admin: Admin): Promise<Resource> {
-  const [{ nodeId }] = (await admin.metadata([])).brokers;
-  return { type: "broker", name: String(nodeId) };
 }
 
 async function configsOf(admin: Admin, resource: Resource): Promise<Map<string, string | undefined> | null> {

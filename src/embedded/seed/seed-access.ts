@@ -13,7 +13,6 @@ import { optionalText } from "./seed-schemas.ts";
 
 const CODE = "INVALID_OPTION";
 export const DEFAULT_MECHANISM = "SCRAM-SHA-512";
-export const USER_FIELDS = ["env", "mechanism"];
 export const SEED_ACL_FIELDS: readonly string[] = [...ACL_FIELDS, "principal", "host"];
 /** The types of a quota's clients, by the fields that name them. */
 export const QUOTA_CLIENTS = { user: "user", clientId: "client-id", ip: "ip" } as const;

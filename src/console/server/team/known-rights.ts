@@ -1,4 +1,4 @@
-import { OPERATIONS } from "../../../admin/access/acl-operations.ts";
+import { hasOperation, OPERATIONS } from "../../../admin/access/acl-operations.ts";
 import { fetchClusterOperations, fetchTopicOperations, mayDescribe } from "../../../admin/access/allowed-operations.ts";
 import { DeniedFailure, onCluster, onGroup, onTopic, type Right } from "../../../admin/access/rights.ts";
 import type { Admin } from "../../../admin/admin.ts";
@@ -36,7 +36,7 @@ export class KnownRights {
   }
 
   has(right: Right): boolean {
-    return (this.operationsOn(right) & (1 << OPERATIONS[right.operation])) !== 0;
+    return hasOperation(this.operationsOn(right), right.operation);
   }
 
   /** Asks the brokers about these rights, unless none responds. */

@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ComponentProps, useState } from "react";
 import { createPortal } from "react-dom";
-import { OPERATIONS } from "../../../admin/access/acl-operations";
+import { hasOperation } from "../../../admin/access/acl-operations";
 import { grantCommand, type Right, rightText } from "../../../admin/access/rights";
 import type { PersonalRights } from "../../shapes";
 import { ask } from "../ui/api";
@@ -44,5 +44,5 @@ function lacks({ cluster, topic }: PersonalRights, { type, operation }: Right): 
   // Delete on the cluster also allows deleting a topic, but brokers do not report it.
   if (operation === "delete" && cluster !== 0) return false;
   const allowed = type === "cluster" ? cluster : topic;
-  return allowed !== null && (allowed & (1 << OPERATIONS[operation])) === 0;
+  return allowed !== null && !hasOperation(allowed, operation);
 }
