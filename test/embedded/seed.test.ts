@@ -103,6 +103,20 @@ test("a seeded user logs in and has only the seeded rights", async () => {
   );
 });
 
+test("a start sets no password that looks like a variable, but a cluster that has one still starts", async () => {
+  const users = { shop: "$" + "{SHOP_PASSWORD}" };
+  const options = { secure: true, dataDir: join(folder, "placeholder") };
+  const seedFile = fileWith({ users });
+  await assert.rejects(
+    withCluster({ ...options, seedFile }, async () => undefined),
+    /seed.json: the password of shop looks like a variable/,
+  );
+  await withCluster({ ...options, secure: { users } }, async () => undefined);
+  await withCluster({ ...options, seedFile }, async (cluster) =>
+    assert.deepEqual(await topicsOf(kafkaJsWith(await cluster.login({ user: "shop" }))), []),
+  );
+});
+
 test("a restart seeds new access, brings back none that was deleted, and names what differs from the seed", async () => {
   const start = (topics: string[], work: (admin: Admin, seedFile: string) => Promise<unknown>): Promise<void> => {
     const acls = topics.map((topic) => ({ user: "shop", operation: "read", topic }));

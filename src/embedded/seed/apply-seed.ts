@@ -17,6 +17,7 @@ import { ExitCode, Failure } from "../../runtime/failure.ts";
 import type { AccessControl } from "../access-control.ts";
 import { ClusterClient } from "../cluster-client.ts";
 import type { ClusterAccess } from "../lifecycle/cluster-access.ts";
+import { placeholderFailure } from "./seed-access.ts";
 import type { Seed, SeedTopic } from "./seed-file.ts";
 import { registerSchemas } from "./seed-schemas.ts";
 import { recordSeeded, unappliedAccess } from "./seeded-access.ts";
@@ -51,6 +52,12 @@ export async function applySeed(seed: Seed, target: SeedTarget): Promise<void> {
   const { users, acls } = hasAccess
     ? await client.retry((admin) => unappliedAccess(admin, seed, warn), timeoutMs)
     : seed;
+  for (const user of seed.placeholders ?? []) {
+    // A cluster that has had this password from the seed must go on starting.
+    if (users.get(user.name) === user.password) throw placeholderFailure(user);
+    const { message, advice } = placeholderFailure(user, "In the seed, ");
+    warn(`${message} ${advice}`);
+  }
   for (const [name, password] of users) await client.retry(() => accessControl.createUser(name, password), timeoutMs);
   if (schemas.length > 0) await registerSchemas(schemas, requireRegistry(access));
   for (const topic of topics) {

@@ -5,6 +5,7 @@ import type { Acl } from "../../admin/access/acls.ts";
 import type { WantedUser } from "../../admin/apply/wanted.ts";
 import type { QuotaClient, QuotaReport } from "../../admin/reports.ts";
 import { SCRAM_MECHANISMS } from "../../core/protocol/sasl/scram-mechanisms.ts";
+import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { HoldfastError } from "../error.ts";
 import { invalidValue, isPlainObject } from "../options.ts";
 import { ACL_FIELDS, requireFields, resolveAcl, resolveUsers } from "../secure-options.ts";
@@ -16,6 +17,18 @@ export const DEFAULT_MECHANISM = "SCRAM-SHA-512";
 export const SEED_ACL_FIELDS: readonly string[] = [...ACL_FIELDS, "principal", "host"];
 /** The types of a quota's clients, by the fields that name them. */
 export const QUOTA_CLIENTS = { user: "user", clientId: "client-id", ip: "ip" } as const;
+/** How shells and templates refer to a variable. */
+const PLACEHOLDER = /^(\$[A-Z_][A-Z\d_]*|\$\{.*\}|\$\(.*\)|\{\{.*\}\}|%\w+%)$/;
+
+/** Returns whether the file spells out a password that looks like a variable, which anybody could guess. */
+export function hasPlaceholder({ variable, password }: WantedUser): boolean {
+  return variable === null && PLACEHOLDER.test(password ?? "");
+}
+
+export function placeholderFailure({ name }: WantedUser, prefix = ""): Failure {
+  const text = `${prefix}the password of ${name} looks like a variable, but a file's text is never substituted.`;
+  return new Failure(text, 'To take it from the environment, write { "env": "NAME" }.', ExitCode.usage);
+}
 
 export function parseUsers(given: unknown, environment: Readonly<NodeJS.ProcessEnv>): WantedUser[] {
   if (!isPlainObject(given)) at(["users"], () => resolveUsers(given, "users"));

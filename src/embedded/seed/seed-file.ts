@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Acl } from "../../admin/access/acls.ts";
 import { quotaClientsText } from "../../admin/access/quotas.ts";
-import type { Wanted, WantedGroup } from "../../admin/apply/wanted.ts";
+import type { Wanted, WantedGroup, WantedUser } from "../../admin/apply/wanted.ts";
 import { type IgnoredInput, parseJsonRecord } from "../../admin/records/json-record.ts";
 import type { WantedSchema } from "../../admin/registry/wanted-schemas.ts";
 import type { QuotaReport } from "../../admin/reports.ts";
@@ -16,7 +16,7 @@ import { formatValue, HoldfastError } from "../error.ts";
 import { checkStrings, invalidValue, isPlainObject, type ResolvedTopic, resolveTopic } from "../options.ts";
 import { requireFields } from "../secure-options.ts";
 import { findRepeatedName } from "./repeated-names.ts";
-import { parseAcls, parseQuota, parseUsers } from "./seed-access.ts";
+import { hasPlaceholder, parseAcls, parseQuota, parseUsers, placeholderFailure } from "./seed-access.ts";
 import { at, type Place, PlacedError, placeText } from "./seed-places.ts";
 import { optionalText, parseSeedSchema } from "./seed-schemas.ts";
 
@@ -37,6 +37,8 @@ export interface Seed {
   readonly topics: readonly SeedTopic[];
   /** Passwords by username. */
   readonly users: ReadonlyMap<string, string>;
+  /** Users whose passwords in the file look like variables. */
+  readonly placeholders?: readonly WantedUser[];
   readonly acls: readonly Acl[];
   readonly schemas: readonly WantedSchema[];
   readonly groups: readonly WantedGroup[];
@@ -65,15 +67,11 @@ export const TOPIC_FIELDS = [
 const RECORD_FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 const CODE = "INVALID_OPTION";
 const YAML_NAME = /\.ya?ml$/i;
-/** How shells and templates refer to a variable. */
-const PLACEHOLDER = /^(\$[A-Z_][A-Z\d_]*|\$\{.*\}|\$\(.*\)|\{\{.*\}\}|%\w+%)$/;
 
 /** Reads the file that the option `source` names, for a start. Throws a usage `Failure` that names the invalid field. */
 export async function readSeedFile(source: string, path: string): Promise<Seed> {
   const label = `${source} ${path}`;
   const file = await readClusterFile(path, label);
-  // A node that has started from such a file in JSON must go on starting.
-  if (YAML_NAME.test(path)) await rejectPlaceholders(file, label);
   const user = file.wanted.users?.find(({ password }) => password === null);
   if (user === undefined) return file;
   const text = `${label}, line ${await file.lineOf(user)}: the password of ${user.name} is in ${user.variable}, which is not set.`;
@@ -81,11 +79,9 @@ export async function readSeedFile(source: string, path: string): Promise<Seed> 
 }
 
 /** Throws a usage `Failure` if a password in the file looks like a reference, which anybody could guess. */
-export async function rejectPlaceholders({ wanted, lineOf }: ClusterFile, label: string): Promise<void> {
-  const user = wanted.users?.find(({ variable, password }) => variable === null && PLACEHOLDER.test(password ?? ""));
-  if (user === undefined) return;
-  const text = `${label}, line ${await lineOf(user)}: the password of ${user.name} looks like a variable, but a file's text is never substituted.`;
-  throw new Failure(text, 'To take it from the environment, write { "env": "NAME" }.', ExitCode.usage);
+export async function rejectPlaceholders({ placeholders = [], lineOf }: ClusterFile, label: string): Promise<void> {
+  const user = placeholders.at(0);
+  if (user !== undefined) throw placeholderFailure(user, `${label}, line ${await lineOf(user)}: `);
 }
 
 /** Reads a seed file, in YAML if its name says so. Throws a usage `Failure` that begins with `label` and names the line. */
@@ -164,6 +160,7 @@ export function parseSeed(text: string, folder = ".", environment: Readonly<Node
     ...lists,
     isPortable: true,
     users: new Map(logins.flatMap(({ name, password }) => (password === null ? [] : [[name, password]]))),
+    placeholders: logins.filter(hasPlaceholder),
     wanted: { owns: at(["owns"], () => parsePrefixes(file.owns)), ...Object.fromEntries(given) },
     places,
   };
