@@ -10,6 +10,7 @@ import { newUuid } from "../../src/cluster/engines/meta-properties.ts";
 import { formatProperties } from "../../src/core/config/properties.ts";
 import { messageOf } from "../../src/runtime/failure.ts";
 import { CommandTarget, targetProperties } from "../support/command-target.ts";
+import { JVM_FLAGS } from "../support/kafka-jvm.ts";
 import { freePorts } from "../support/node-group.ts";
 import { PREVIOUS_KAFKA_VERSION, previousKafkaHome } from "../support/previous-kafka.ts";
 import { CACHE, condaPackage, createOnce, toolSkipReason } from "../support/tools.ts";
@@ -23,7 +24,6 @@ const VERSIONS = {
 } as const;
 export type Release = keyof typeof VERSIONS;
 
-export const JVM_FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 const LOG_LINES = 20;
 /** The releases whose logins need the security manager, which Java 24 has removed. */
 const ON_JAVA_17: readonly (Release | undefined)[] = ["2.8", "3.7"];

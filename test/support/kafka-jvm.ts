@@ -5,8 +5,11 @@ import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.ts";
 import { DEFAULT_OPTIONS, LocalCluster } from "../../src/cluster/local-cluster.ts";
 import { CACHE, createOnce } from "./tools.ts";
 
-/** JVM flags for short parallel runs: a small heap, and only the fast compiler. */
-const FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+/**
+ * JVM flags for short parallel runs: a small heap, and only the fast compiler. The old generation, which is two thirds
+ * of the heap, must hold the log cleaner's buffer of 128 MiB beside whatever else is alive when a broker allocates it.
+ */
+export const JVM_FLAGS: readonly string[] = ["-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 const ARCHIVE = "kafka.jsa";
 const ARCHIVE_TIMEOUT_MS = 180_000;
 let flags: Promise<readonly string[]> | null = null;
@@ -32,7 +35,7 @@ export async function chooseKafkaJvm(): Promise<void> {
 async function flagsWithArchive(): Promise<readonly string[]> {
   const jars = await kafkaJars();
   // An archive is only valid for the same JVM, jars and flags.
-  const hash = createHash("sha256").update(`${(await runProgram("java", ["-version"])).output}\n${jars}\n${FLAGS}`);
+  const hash = createHash("sha256").update(`${(await runProgram("java", ["-version"])).output}\n${jars}\n${JVM_FLAGS}`);
   for (const name of readdirSync(jars).sort()) hash.update(`\n${name} ${statSync(join(jars, name)).mtimeMs}`);
   const state = hash.digest("hex").slice(0, 12);
   const folder = await createOnce(join(CACHE, `kafka-classes-${state}`), (target) =>
@@ -41,12 +44,12 @@ async function flagsWithArchive(): Promise<readonly string[]> {
   const archive = join(folder, ARCHIVE);
   // Without an archive, the brokers still start, just more slowly. Some JVMs cannot create an
   // archive.
-  return existsSync(archive) ? [...FLAGS, `-XX:SharedArchiveFile=${archive}`] : FLAGS;
+  return existsSync(archive) ? [...JVM_FLAGS, `-XX:SharedArchiveFile=${archive}`] : JVM_FLAGS;
 }
 
 async function createArchive(archive: string): Promise<void> {
   const previous = process.env.HOLDFAST_KAFKA_JVM;
-  process.env.HOLDFAST_KAFKA_JVM = [...FLAGS, `-XX:ArchiveClassesAtExit=${archive}`].join(" ");
+  process.env.HOLDFAST_KAFKA_JVM = [...JVM_FLAGS, `-XX:ArchiveClassesAtExit=${archive}`].join(" ");
   try {
     const options = { ...DEFAULT_OPTIONS, engine: "kafka" as const, brokers: 1, anyPort: true, consolePort: null };
     const cluster = await LocalCluster.start(options);

@@ -8,12 +8,12 @@ import { runProgram } from "../../../src/cluster/engines/kafka.ts";
 import { formatProperties } from "../../../src/core/config/properties.ts";
 import { STANDARD_AUTHORIZER } from "../../../src/core/config/unsupported.ts";
 import { type RunningCluster, until, withAdmin } from "../../support/cluster.ts";
-import { kafkaJvm } from "../../support/kafka-jvm.ts";
+import { JVM_FLAGS, kafkaJvm } from "../../support/kafka-jvm.ts";
 import { MAIN } from "../../support/main-process.ts";
 import { freePorts, NodeGroup } from "../../support/node-group.ts";
 import { WAIT_MS } from "../../support/records.ts";
 import { runMain } from "../../support/run-main.ts";
-import { JVM_FLAGS, jarsOf, javaOf, type Release } from "../kafka-node.ts";
+import { jarsOf, javaOf, type Release } from "../kafka-node.ts";
 
 const SCRAM = "SCRAM-SHA-512";
 const ADMIN_CREDENTIAL = `${SCRAM}=[name=admin,password=admin-secret]`;
