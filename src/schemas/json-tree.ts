@@ -27,79 +27,176 @@ interface JsonOptions {
   readonly ignoresTrailingText?: boolean;
 }
 
-const LITERAL = /true|false|null|-?(?:0|[1-9]\d{0,999})(?:\.\d{1,1000})?(?:[eE][+-]?\d{1,9})?/y;
+const MAX_DIGITS = 1000;
+const MAX_EXPONENT_DIGITS = 9;
+/** Length from which `JSON.parse` checks a string faster than a loop does. */
+const NATIVE_STRING_CHARS = 128;
+/** The result of `codeAt` at the end of the text. */
+const END = -1;
+const SPACE = 32;
+const QUOTE = 34;
+const PLUS = 43;
+const COMMA = 44;
+const MINUS = 45;
+const POINT = 46;
+const SLASH = 47;
+const ZERO = 48;
+const NINE = 57;
+const COLON = 58;
+const ARRAY = 91;
+const BACKSLASH = 92;
+const ARRAY_END = 93;
+const OBJECT = 123;
+const OBJECT_END = 125;
 
 /** Parses JSON. Throws a `SchemaError` with the position if it is invalid or nested too deeply. */
-export function parseJsonTree(text: string, options: JsonOptions = {}): Json {
-  let at = 0;
+export function parseJsonTree(text: string, options?: JsonOptions): Json {
+  return new JsonParser(text, options).parse();
+}
 
-  function unexpected(expected: string): SchemaError {
-    const found = at < text.length ? JSON.stringify(text.slice(at, at + 12)) : "the end";
-    return new SchemaError(`expected ${expected} at ${describePosition(text, at)}, but found ${found}`);
+export class JsonParser {
+  /** Whether an object had a name twice. The name keeps its first position and gets the last value. */
+  hasRepeatedName = false;
+  private readonly text: string;
+  private readonly options: JsonOptions | undefined;
+  private at = 0;
+
+  constructor(text: string, options?: JsonOptions) {
+    this.text = text;
+    this.options = options;
   }
 
-  function peek(): string | undefined {
-    for (;;) {
-      const char = text[at];
-      if (char === " " || char === "\n" || char === "\r" || char === "\t") at++;
-      else if (char === "/" && options.allowsComments && endOfComment(text, at) > at) at = endOfComment(text, at);
-      else return char;
+  parse(): Json {
+    const value = this.readValue(0);
+    if (!this.options?.ignoresTrailingText && this.peek() !== END) throw this.unexpected("the end");
+    return value;
+  }
+
+  private readValue(depth: number): Json {
+    checkNesting(depth);
+    this.options?.parts?.add();
+    const code = this.peek();
+    if (code === QUOTE) return this.readString();
+    if (code === OBJECT) return this.readObject(depth + 1);
+    if (code === ARRAY) return this.readArray(depth + 1);
+    if (code <= NINE) return this.readNumber();
+    if (this.acceptWord("true")) return true;
+    if (this.acceptWord("false")) return false;
+    if (this.acceptWord("null")) return null;
+    throw this.unexpected("a JSON value");
+  }
+
+  private readObject(depth: number): JsonObject {
+    const members: JsonObject = new Map();
+    this.at++;
+    if (this.accept(OBJECT_END)) return members;
+    let count = 0;
+    do {
+      if (this.peek() !== QUOTE) throw this.unexpected("a string");
+      const name = this.readString();
+      if (!this.accept(COLON)) throw this.unexpected("a colon");
+      members.set(name, this.readValue(depth));
+      count++;
+    } while (this.accept(COMMA));
+    if (!this.accept(OBJECT_END)) throw this.unexpected("a comma or }");
+    if (count > members.size) this.hasRepeatedName = true;
+    return members;
+  }
+
+  private readArray(depth: number): Json[] {
+    const items: Json[] = [];
+    this.at++;
+    if (this.accept(ARRAY_END)) return items;
+    do items.push(this.readValue(depth));
+    while (this.accept(COMMA));
+    if (!this.accept(ARRAY_END)) throw this.unexpected("a comma or ]");
+    return items;
+  }
+
+  private readString(): string {
+    const { text, at: from } = this;
+    for (let at = from + 1, limit = Math.min(text.length, at + NATIVE_STRING_CHARS); at < limit; at++) {
+      const code = text.charCodeAt(at);
+      if (code === QUOTE) {
+        this.at = at + 1;
+        return text.slice(from + 1, at);
+      }
+      if (code === BACKSLASH || code < SPACE) break;
+    }
+    const end = endOfString(text, from);
+    try {
+      const value = JSON.parse(text.slice(from, end)) as string;
+      this.at = end;
+      return value;
+    } catch {
+      throw this.unexpected("a valid string");
     }
   }
 
-  function accept(char: string): boolean {
-    if (peek() !== char) return false;
-    at++;
+  /** Reads the longest valid number. The caller rejects what follows it, such as further digits. */
+  private readNumber(): JsonNumber {
+    const from = this.at;
+    const whole = this.codeAt(from) === MINUS ? from + 1 : from;
+    let end = this.codeAt(whole) === ZERO ? whole + 1 : this.endOfDigits(whole, MAX_DIGITS, whole);
+    if (end === whole) throw this.unexpected("a JSON value");
+    if (this.codeAt(end) === POINT) end = this.endOfDigits(end + 1, MAX_DIGITS, end);
+    if (end < this.text.length && (this.text[end] === "e" || this.text[end] === "E")) {
+      const sign = this.codeAt(end + 1);
+      end = this.endOfDigits(end + (sign === PLUS || sign === MINUS ? 2 : 1), MAX_EXPONENT_DIGITS, end);
+    }
+    this.at = end;
+    return new JsonNumber(this.text.slice(from, end));
+  }
+
+  /** Returns the position after at most `max` digits, or `otherwise` if there is no digit at `from`. */
+  private endOfDigits(from: number, max: number, otherwise: number): number {
+    const { text } = this;
+    let at = from;
+    for (const limit = Math.min(text.length, from + max); at < limit; at++) {
+      const code = text.charCodeAt(at);
+      if (code < ZERO || code > NINE) break;
+    }
+    return at === from ? otherwise : at;
+  }
+
+  private acceptWord(word: string): boolean {
+    if (!this.text.startsWith(word, this.at)) return false;
+    this.at += word.length;
     return true;
   }
 
-  function readString(): string {
-    if (peek() !== '"') throw unexpected("a string");
-    const end = endOfString(text, at);
-    try {
-      const value = JSON.parse(text.slice(at, end)) as string;
-      at = end;
-      return value;
-    } catch {
-      throw unexpected("a valid string");
+  private accept(code: number): boolean {
+    if (this.peek() !== code) return false;
+    this.at++;
+    return true;
+  }
+
+  /** Skips spaces and comments, and returns the code of the next character. */
+  private peek(): number {
+    const code = this.codeAt(this.at);
+    return code > SPACE && code !== SLASH ? code : this.skipSpaces();
+  }
+
+  private skipSpaces(): number {
+    for (;;) {
+      const { text, at } = this;
+      const code = this.codeAt(at);
+      if (code === SPACE || code === 10 || code === 13 || code === 9) this.at++;
+      else if (code === SLASH && this.options?.allowsComments && endOfComment(text, at) > at)
+        this.at = endOfComment(text, at);
+      else return code;
     }
   }
 
-  function readItems(close: string, readItem: () => void): void {
-    if (accept(close)) return;
-    do readItem();
-    while (accept(","));
-    if (!accept(close)) throw unexpected(`a comma or ${close}`);
+  private codeAt(at: number): number {
+    return at < this.text.length ? this.text.charCodeAt(at) : END;
   }
 
-  function readValue(depth: number): Json {
-    checkNesting(depth);
-    options.parts?.add();
-    if (peek() === '"') return readString();
-    if (accept("[")) {
-      const items: Json[] = [];
-      readItems("]", () => items.push(readValue(depth + 1)));
-      return items;
-    }
-    if (accept("{")) {
-      const members: JsonObject = new Map();
-      readItems("}", () => {
-        const name = readString();
-        if (!accept(":")) throw unexpected("a colon");
-        members.set(name, readValue(depth + 1));
-      });
-      return members;
-    }
-    LITERAL.lastIndex = at;
-    const word = LITERAL.exec(text)?.[0];
-    if (word === undefined) throw unexpected("a JSON value");
-    at += word.length;
-    return /^[tfn]/.test(word) ? (JSON.parse(word) as Json) : new JsonNumber(word);
+  private unexpected(expected: string): SchemaError {
+    const { text, at } = this;
+    const found = at < text.length ? JSON.stringify(text.slice(at, at + 12)) : "the end";
+    return new SchemaError(`expected ${expected} at ${describePosition(text, at)}, but found ${found}`);
   }
-
-  const value = readValue(0);
-  if (!options.ignoresTrailingText && peek() !== undefined) throw unexpected("the end");
-  return value;
 }
 
 /** Returns the position after the comment at `at`, or `at` if no complete comment starts there. */

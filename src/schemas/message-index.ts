@@ -16,6 +16,6 @@ export function protobufBody({ inHeader, body, rest }: DataWithSchemaId): Uint8A
 /** Returns the length of the index that precedes a Protobuf message. */
 export function indexBytes(bytes: Uint8Array): number {
   const source = new ByteSource(bytes);
-  for (let left = source.zigzag(); left > 0; left--) source.zigzag();
+  for (let left = Number(source.zigzag()); left > 0; left--) source.zigzag();
   return bytes.length - source.left;
 }

@@ -34,7 +34,8 @@ export function toShownBytes(bytes: Uint8Array): string {
   return `0x${Buffer.from(bytes).toString("hex")}`;
 }
 
-export function toShownInteger(value: bigint): number | string {
+export function toShownInteger(value: number | bigint): number | string {
+  if (typeof value === "number") return value;
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value.toString();
 }
@@ -57,9 +58,12 @@ export function toShownFloat32(value: number): number | string {
   return toShownFloat(value);
 }
 
-/** Returns an object without a prototype, because a schema may name a field `__proto__`. */
+/** V8 would keep the result of `Object.create(null)` as a hash table, which is slow to fill and to print. */
+const NO_MEMBERS: object = Object.create(null);
+
+/** Returns an object that inherits nothing, because a schema may name a field `__proto__`. */
 export function newObject(): Record<string, ShownValue> {
-  return Object.create(null) as Record<string, ShownValue>;
+  return Object.create(NO_MEMBERS) as Record<string, ShownValue>;
 }
 
 /** Formats a decimal, given its unscaled value in two's complement and its scale. */

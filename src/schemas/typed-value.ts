@@ -13,6 +13,7 @@ export interface Reference {
 }
 
 const SHOWN_CHARS = 60;
+const DECIMAL = /^(-?\d{1,3000})(?:\.(\d{1,3000}))?(?:e([+-]?\d{1,3}))?$/i;
 
 /** Returns the error for a value that is not allowed. `place` is "" for the outermost value. */
 export function notAllowed(place: string, value: Json | undefined, allowed: string): EncodingError {
@@ -67,8 +68,7 @@ export interface Decimal {
 
 /** Parses a number or a numeric string with all its digits. */
 export function parseDecimal(value: unknown): Decimal | undefined {
-  const [, whole, part = "", exponent = 0] =
-    /^(-?\d{1,3000})(?:\.(\d{1,3000}))?(?:e([+-]?\d{1,3}))?$/i.exec(numberText(value)) ?? [];
+  const [, whole, part = "", exponent = 0] = DECIMAL.exec(numberText(value)) ?? [];
   return whole === undefined ? undefined : { unscaled: BigInt(whole + part), scale: part.length - Number(exponent) };
 }
 
@@ -86,13 +86,38 @@ export function parseIntegerValue(value: unknown, [min, max]: readonly [bigint, 
   return found !== undefined && found >= min && found <= max ? found : undefined;
 }
 
+/** Parses an integer of `bits` bits. The result is a bigint only if it is not a safe integer. */
+export function parseInteger(value: unknown, bits: 32 | 64, isSigned: boolean): number | bigint | undefined {
+  const short = shortInteger(numberText(value));
+  if (short !== undefined) {
+    const fits = bits === 64 ? isSigned || short >= 0 : short === (isSigned ? short | 0 : short >>> 0);
+    return fits ? short : undefined;
+  }
+  const found = parseScaled(value, 0);
+  if (found === undefined || found !== (isSigned ? BigInt.asIntN(bits, found) : BigInt.asUintN(bits, found)))
+    return undefined;
+  return Number.isSafeInteger(Number(found)) ? Number(found) : found;
+}
+
+/** Parses an optional minus sign and up to 15 digits. */
+function shortInteger(text: string): number | undefined {
+  const first = text.startsWith("-") ? 1 : 0;
+  if (text.length === first || text.length > first + 15) return undefined;
+  let value = 0;
+  for (let at = first; at < text.length; at++) {
+    const digit = text.charCodeAt(at) - 48;
+    if (digit < 0 || digit > 9) return undefined;
+    value = value * 10 + digit;
+  }
+  return first === 0 ? value : 0 - value;
+}
+
 /** Parses a number within the range of its type. JSON has neither NaN nor Infinity, so these are strings. */
 export function parseFloatValue(value: unknown, type: "float" | "double"): number | undefined {
-  const number = Number(numberText(value));
-  if (/^(NaN|-?Infinity)$/.test(numberText(value))) return number;
-  return parseDecimal(value) !== undefined && Number.isFinite(type === "float" ? Math.fround(number) : number)
-    ? number
-    : undefined;
+  const text = numberText(value);
+  const number = Number(text);
+  if (Number.isFinite(type === "float" ? Math.fround(number) : number)) return DECIMAL.test(text) ? number : undefined;
+  return /^(NaN|-?Infinity)$/.test(text) ? number : undefined;
 }
 
 function numberText(value: unknown): string {

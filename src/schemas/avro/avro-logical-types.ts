@@ -161,7 +161,7 @@ function isBigDecimal(value: Underlying): boolean {
   try {
     const unscaled = source.take(source.checkedLength(source.zigzag()));
     const scale = source.zigzag();
-    return unscaled.length > 0 && BigInt.asIntN(32, scale) === scale && source.left === 0;
+    return unscaled.length > 0 && (Number(scale) | 0) === scale && source.left === 0;
   } catch (error) {
     if (!(error instanceof DecodingError)) throw error;
     return false;
