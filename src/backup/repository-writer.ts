@@ -139,8 +139,8 @@ export class RepositoryWriter {
     const { backups, kept } = plan;
     if (backups.includes(newestBase))
       throw new Failure(
-        `Backup ${newestBase} is the base of the newest moments.`,
-        "It can be removed once `holdfast backup run` has made the next base.",
+        `The newest restore points build on backup ${newestBase}.`,
+        "It can be removed once `holdfast backup run` has made the next full backup.",
       );
     assert(
       reason.kind === "request" || !backups.includes(ids.at(-1) ?? 0),

@@ -56,7 +56,7 @@ export class Room {
     if (Number.isFinite(keepMs) && takenAt - nowMs > MAX_LAG_MS)
       service.warn(
         "clock",
-        `The clock of this machine or of a broker is ${durationText(Math.round((takenAt - nowMs) / 60_000) * 60_000)} behind. --keep-for goes by that clock, so moments stay that much longer.`,
+        `The clock of this machine or of a broker is ${durationText(Math.round((takenAt - nowMs) / 60_000) * 60_000)} behind. --keep-for goes by that clock, so restore points stay that much longer.`,
       );
     const times = { keepMs, nowMs, takenAt, ...this.doubtOfClock() };
     const reason = { kind: "expiry", ...times, isFull, unrecorded: this.unrecorded } as const;
@@ -64,7 +64,7 @@ export class Room {
     const { backups, kept, bytes } = removal;
     this.unrecorded = removal.isUnrecorded ? [...this.unrecorded, ...backups] : [];
     if (backups.length > 0)
-      service.say(`Removed the moments of ${counted(backups.length, "base")} (${backups.join(", ")}).`);
+      service.say(`Removed the restore points of ${counted(backups.length, "full backup")} (${backups.join(", ")}).`);
     if (isFull && bytes > 0) service.say(`Freed ${formatBytes(bytes)}, because ${store.location} was full.`);
     if (kept.length > 0) service.warn("kept", [...new Set(kept.map(({ detail }) => detail))].join(" "));
     await this.reserve();
@@ -106,5 +106,5 @@ export async function withReserve<R>(store: BackupStore, write: () => Promise<R>
 
 /** Explains a removal that `isUnrecorded`. */
 export function unrecordedText({ backups }: Pick<Removal, "backups">): string {
-  return `The place is still too full to record the removal, so the manifest of backup ${backups.join(", ")} counts as missing, and no rotation removes anything. When there is space, run \`holdfast backup remove\` with each such --id.`;
+  return `The backup location is still too full to record the removal, so the manifest of backup ${backups.join(", ")} counts as missing, and no rotation removes anything. When there is space, run \`holdfast backup remove\` with each such --id.`;
 }

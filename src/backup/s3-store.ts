@@ -57,7 +57,7 @@ export class S3Store extends ObjectBackups<S3Objects> {
     const foreign = objects.find(({ name }) => name !== "" && !name.startsWith("."));
     if (foreign === undefined || (await this.get(STAMP)) !== null || (await ownerOfFiles(this)) !== null) return;
     throw new Failure(
-      `${this.location} is not a place for backups: it contains ${foreign.name}, but no ${STAMP}.`,
+      `${this.location} is not a backup location: it contains ${foreign.name}, but no ${STAMP}.`,
       "Choose a prefix that is not in use.",
     );
   }

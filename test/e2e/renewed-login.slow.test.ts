@@ -53,7 +53,7 @@ test("backup run and consume continue with the new password in a client's file o
   run.child.kill("SIGTERM");
   const { code, stdout, stderr } = await run.ended;
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /The last moment, \S+, is complete/);
+  assert.match(stdout, /The last restore point, \S+, is complete/);
 });
 
 test("backup run and console exit if the login stays refused, and take none that is for other brokers", async (context) => {

@@ -57,7 +57,7 @@ test("a cut of Apache Kafka is incomplete while it omits groups or positions wit
   await deleteGroup(admin, "stock");
   const remaining = GROUPS.slice(0, -1);
   assert.deepEqual(await look(), [null, remaining]);
-  assert.deepEqual(notes, ["These groups have lost their positions, which earlier moments have: stock."]);
+  assert.deepEqual(notes, ["These groups have lost their positions, which earlier restore points have: stock."]);
 
   second.kill("SIGTERM");
   await until("broker 2 has left", WAIT_MS, async () => (await brokerCount()) === 1);

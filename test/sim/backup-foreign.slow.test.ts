@@ -155,7 +155,7 @@ test("a group that is no longer listed keeps its positions, and a deleted one is
   await simulated.admin((admin) => deleteGroup(admin, "mail"));
   await take();
   assert.deepEqual(summaryOf(await take()), [null, GROUPS.filter((group) => group !== "mail")]);
-  assert.deepEqual(notes, ["These groups have lost their positions, which earlier moments have: mail."]);
+  assert.deepEqual(notes, ["These groups have lost their positions, which earlier restore points have: mail."]);
 });
 
 test("a topic that is hidden or created during a cut makes it incomplete, and a deleted one does not", async (context) => {

@@ -138,7 +138,7 @@ for (const isLate of [false, true]) {
     if (isLate) limit(store, Number.POSITIVE_INFINITY);
     await scene.simulated.pass(5000);
     await stop();
-    assert.match(said.join("\n"), /memory is full.*Removed the moments of 2 bases \(1, 2\).*Freed/s);
+    assert.match(said.join("\n"), /memory is full.*Removed the restore points of 2 full backups \(1, 2\).*Freed/s);
     assert.deepEqual([await rounds.restored(), await scene.intact()], ["a=1 b=2 c=3 d=4", [3]]);
   });
 }

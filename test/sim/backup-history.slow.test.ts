@@ -16,7 +16,7 @@ const verify = async (rounds: RoundsScene): Promise<string[]> =>
   verifyTimeline(await rounds.timeline(), () => undefined);
 const catalogueOf = async ({ store }: RoundsScene): Promise<string[]> => [...(await store.list(CATALOGUE)).keys()];
 const adviceFor = ({ takenAt }: Pick<Round, "takenAt">): string =>
-  `The last good moment before it is ${momentText(takenAt)}. Choose it with --at.`;
+  `The last good restore point before it is ${momentText(takenAt)}. Choose it with --at.`;
 
 /** Makes three bases, and returns a round from the middle of each one's chain. */
 async function threeChains(rounds: RoundsScene): Promise<Round[]> {

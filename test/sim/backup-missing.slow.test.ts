@@ -52,7 +52,7 @@ for (const [kind, choose] of Object.entries(VICTIMS)) {
     assert.match((await verify(rounds)).join(), new RegExp(`^${name} is .*missing`));
     store.beforePut = (each) => (each.startsWith("objects/") ? Promise.reject(new Failure("No base.")) : undefined);
     await scene.simulated.pass(200_000);
-    assert.match(said.join("\n"), new RegExp(`${name} is .*missing. The newest moments cannot be restored`));
+    assert.match(said.join("\n"), new RegExp(`${name} is .*missing. The newest restore points cannot be restored`));
     assert.ok((await ageOf(rounds)) >= rounds.admin.runtime.wallMs() - (until ?? 1) - 1000);
     store.beforePut = () => undefined;
     await scene.simulated.pass(200_000);
@@ -68,7 +68,7 @@ test("run does not end in success if its last moment lacks an object, and the ne
   const first = await rounds.run();
   await rounds.scene.simulated.pass(1000);
   rounds.store.objects.delete(await chunkOf(rounds, 1));
-  await assert.rejects(first.stop(), /The last moment, .*, cannot be restored. objects\/\w+ is missing/);
+  await assert.rejects(first.stop(), /The last restore point, .*, cannot be restored. objects\/\w+ is missing/);
   const second = await rounds.run();
   await rounds.scene.simulated.pass(20_000);
   await second.stop();
@@ -101,7 +101,7 @@ test("run names what earlier moments lack, and stores a missing catalogue and st
   await rounds.scene.simulated.pass(10_000);
   objects.delete(STAMP);
   await stop();
-  assert.match(said.join("\n"), /0001 is missing. Moments after backup 1 cannot be restored/);
+  assert.match(said.join("\n"), /0001 is missing. The restore points after backup 1 cannot be restored/);
   assert.deepEqual((await rounds.timeline()).catalogue.faults, []);
 });
 
@@ -123,7 +123,7 @@ test("verify names every missing object, and no moment as good that lacks one", 
     written.push(await rounds.write(record).then(() => rounds.round()));
   const [second, fourth] = [written[1], written[3]].map(roundName);
   await rounds.store.remove([second, fourth]);
-  const advice = `The last good moment before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
+  const advice = `The last good restore point before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
   assert.deepEqual(await verify(rounds), [`${second} is missing. ${advice}`, `${fourth} is missing.`]);
   await assert.rejects(rounds.restored({ at: written[3].takenAt }), { advice });
 });
@@ -174,7 +174,7 @@ test("the loss of the last rounds is named after their writer has stopped, and t
   await scene.simulated.pass(70_000);
   await stop();
   await store.remove(written.slice(1).map(roundName));
-  const advice = `The last good moment before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
+  const advice = `The last good restore point before it is ${momentText(written[0].takenAt)}. Choose it with --at.`;
   const [first, ...others] = written.slice(1).map((round) => `${roundName(round)} is missing.`);
   assert.deepEqual(await verify(rounds), [`${first} ${advice}`, ...others]);
   await assert.rejects(rounds.restored(), { advice });
@@ -241,7 +241,7 @@ test("a writer that cannot continue a replaced round reports no later moment whi
   };
   const { said, stop } = await rounds.run();
   await stop();
-  assert.match(said[0], /0002 is from another backup. The rounds continue after a new base/);
+  assert.match(said[0], /0002 is from another backup. The increments continue after a new full backup/);
   assert.ok(Math.abs((reportedMs ?? 0) - first.takenAt) < 1000, `${reportedMs} instead of ${first.takenAt}`);
 });
 
@@ -251,7 +251,7 @@ test("the missing metadata of a base is named and replaced, and takes no moment 
   const name = objectName(objectsOf(await (await rounds.timeline()).rounds.repository.choose(1))[0]);
   rounds.store.objects.delete(name);
   assert.equal((await listed(rounds)).until, written[0].takenAt);
-  const text = new RegExp(`^${name} is missing. Only a restore of a base itself needs that`, "m");
+  const text = new RegExp(`^${name} is missing. Only a restore of the full backup itself needs that`, "m");
   assert.match((await verify(rounds)).join(), text);
   await rounds.scene.simulated.pass(200_000);
   assert.equal((await stop()).chain.base, 2);

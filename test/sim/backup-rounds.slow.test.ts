@@ -33,7 +33,7 @@ test("--at restores the last moment up to a time, across bases and a restart, an
   moments.push([await rounds.round(), "a=1 b=2 c=3 COMMIT"]);
   for (const [{ takenAt }, expected] of moments)
     for (const at of [takenAt, takenAt + 1]) assert.equal(await rounds.restored({ at }), expected);
-  await assert.rejects(rounds.restored({ at: 5 }), /no complete moment up to 1970/);
+  await assert.rejects(rounds.restored({ at: 5 }), /no complete restore point up to 1970/);
   const [all, one] = await Promise.all(
     [[], ["t"]].map(async (topic) => openChosen(await rounds.timeline(), { topic })),
   );
@@ -98,7 +98,7 @@ test("run outlasts outages of the store and the cluster, writes once a minute wh
   service.stop();
   assert.equal((await rounds.do(() => running)).nextMs, null);
   assert.equal(await rounds.restored(), "a=1 b=2");
-  assert.match(said.join("\n"), /The store is down.*cannot be backed up now.*The moments are complete from/s);
+  assert.match(said.join("\n"), /The store is down.*cannot be backed up now.*The restore points are complete from/s);
 });
 
 test("of two writers, the earlier one stops", async () => {
@@ -262,7 +262,7 @@ test("--keep-for keeps its whole period and all single backups, and removes roun
     [false, false, true],
   );
   assert.deepEqual([await rounds.restored({ at: second.takenAt }), await verify(rounds)], ["a=1 b=2", []]);
-  await assert.rejects(scene.remove(4), /base of the newest moments/);
+  await assert.rejects(scene.remove(4), /newest restore points build on backup 4/);
   await scene.backUp({ keep: 1 });
   assert.deepEqual(await scene.intact(), [3, 4, 5]);
 });
@@ -286,7 +286,7 @@ for (const [state, damage] of Object.entries(DAMAGES)) {
     if (bytes === null) objects.delete(name);
     else objects.set(name, bytes);
     const message = `${name} is ${state}.`;
-    const advice = `The last good moment before it is ${momentText(good.takenAt)}. Choose it with --at.`;
+    const advice = `The last good restore point before it is ${momentText(good.takenAt)}. Choose it with --at.`;
     await assert.rejects(rounds.restored(), { message, advice });
     assert.equal(await rounds.restored({ at: good.takenAt }), "a=1");
     await rounds.base();

@@ -145,9 +145,9 @@ test("promote refuses while rounds arrive; forced, it stops the writer, and give
   await rounds.deleteRecords(1);
   await followUpTo(second, (await rounds.round()).number);
   const mark = await promote(rounds, first, { force: true, at });
-  await assert.rejects(rounds.round(), { message: new RegExp(`has ended: its moment ${momentText(at)}`) });
+  await assert.rejects(rounds.round(), { message: new RegExp(`has ended: its restore point ${momentText(at)}`) });
   await assert.rejects(rounds.resume(), /has ended/);
-  await assert.rejects(promote(rounds, second, { at: at - 1 }), /Another node has promoted the moment/);
+  await assert.rejects(promote(rounds, second, { at: at - 1 }), /Another node has promoted the restore point/);
   await promote(rounds, second);
   for (const machine of [first, second]) assert.deepEqual(machine.contents(), await freshRestore(rounds, mark));
   const advice = new RegExp(`format --cluster-id ${mark.restoredClusterId}`);
@@ -264,7 +264,7 @@ test("a standby that is ahead of its place is not rolled back unasked, and skips
   rounds.store.objects.delete(await rounds.nameOf(2));
   await assert.rejects(
     promote(rounds, machine, { force: true }),
-    /This standby is at .*, but memory lacks the rounds after/,
+    /This standby is at .*, but memory lacks the increments after/,
   );
   await rounds.resume();
   for (const record of ["b=2", "c=3"]) await rounds.write(record).then(() => rounds.round(true));

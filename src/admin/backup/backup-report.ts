@@ -42,7 +42,7 @@ export async function reportBackup(admin: Admin, report: BackupReport): Promise<
     return null;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    const state = takenAt === null ? "No moment can be restored" : "The backup is stored";
+    const state = takenAt === null ? "No restore point can be restored" : "The backup is stored";
     return `${state}, but \`status\` and the alerts do not know of it. ${error.message} ${error.advice}`.trim();
   }
 }

@@ -67,7 +67,9 @@ export class KafkaSource implements CutSource {
     this.epochMs = admin.runtime.wallMs() - admin.runtime.monotonicNs() / 1e6;
     this.topics = new TopicReader(admin);
     this.groups = new GroupReader(admin, (groups) =>
-      options.onNote?.(`These groups have lost their positions, which earlier moments have: ${abbreviate(groups)}.`),
+      options.onNote?.(
+        `These groups have lost their positions, which earlier restore points have: ${abbreviate(groups)}.`,
+      ),
     );
     this.acls = new AclReader(admin);
   }
@@ -96,7 +98,9 @@ export class KafkaSource implements CutSource {
       `This user sees ${counted(listing.topics.length, "topic")}, ${counted(groups.groups.length, "group")} and ${counted(acls.acls.length + acls.unknown.length, "ACL")}. Anything that it may not describe is left out.`,
       "Passwords, quotas, transactional ids, and the configs of brokers and groups do not carry over.",
       acls.isUnsupported ? "This cluster has no request to list ACLs, so none carry over." : [],
-      acls.flaw === null ? [] : `The ACLs do not carry over, and the moments are incomplete, because ${acls.flaw}.`,
+      acls.flaw === null
+        ? []
+        : `The ACLs do not carry over, and the restore points are incomplete, because ${acls.flaw}.`,
       users === null ? "The SCRAM users cannot be listed." : [],
       users?.length
         ? `Create these SCRAM users again, with --add-scram: ${users.map(({ user }) => user).join(", ")}.`

@@ -58,11 +58,17 @@ export class Audit {
     const missing = await this.missingIn(round.chain);
     this.brokenBase = missing.length === 0 ? 0 : round.chain.base;
     if (missing.length === 0) {
-      service.resolve("missing", `The moments can be restored again from ${momentText(round.chain.spans[0].from)} on.`);
+      service.resolve(
+        "missing",
+        `The restore points can be restored again from ${momentText(round.chain.spans[0].from)} on.`,
+      );
       if (round.flaw === null) await report(round.takenAt);
       return;
     }
-    service.warn("missing", `${missingText(missing)} The newest moments cannot be restored, so a new base follows.`);
+    service.warn(
+      "missing",
+      `${missingText(missing)} The newest restore points cannot be restored, so a new full backup follows.`,
+    );
     onMissing(missing);
     await this.reportWhatIsLeft(missing);
   }
@@ -73,8 +79,8 @@ export class Audit {
     if (missing.length === 0) return;
     await this.reportWhatIsLeft(missing);
     throw new LastMomentLost(
-      `Stopped. The last moment, ${momentText(takenAt)}, cannot be restored. ${missingText(missing)}`,
-      "Start `holdfast backup run` again, and it makes a new base.",
+      `Stopped. The last restore point, ${momentText(takenAt)}, cannot be restored. ${missingText(missing)}`,
+      "Start `holdfast backup run` again, and it makes a new full backup.",
     );
   }
 
@@ -112,7 +118,7 @@ export class Audit {
       if (missing.length > 0 && (await repository.ids()).includes(chain.base))
         service.warn(
           `missing in ${chain.base}`,
-          `${missingText(missing)} Moments after backup ${chain.base} cannot be restored. \`holdfast backup list\` shows those that can.`,
+          `${missingText(missing)} The restore points after backup ${chain.base} cannot be restored. \`holdfast backup list\` shows those that can.`,
         );
     }
     if (presence.unneeded.length > 0) service.warn("metadata", unneededText(distinct(presence.unneeded)));

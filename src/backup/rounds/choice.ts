@@ -87,7 +87,7 @@ async function backupBetween(
       // An import knows nothing of a backup that has left no trace.
       const { from = 0, to = MAX_TIME_MS, last = id } = removalOf(catalogue, id) ?? {};
       if (!isPast && foundMs > 0 && from <= at && to > foundMs)
-        gap = `The moment before ${momentText(at)} may be one of backup ${id}, which is no longer there.`;
+        gap = `The restore point before ${momentText(at)} may be one of backup ${id}, which is no longer there.`;
       id = last;
       continue;
     }
@@ -100,13 +100,13 @@ async function backupBetween(
     else if (choice.allowIncomplete || flawOf(manifest) === null) [found, foundMs, gap] = [id, takenAt, ""];
   }
   if (gap === "" || foundMs === at || spans.some(({ from, to }) => from <= foundMs && at <= to)) return found;
-  const advice = `The last good moment before it is ${momentText(foundMs)}. Choose it with --at.`;
-  throw new Failure(gap, foundMs === 0 ? "No earlier moment is known to be good." : advice);
+  const advice = `The last good restore point before it is ${momentText(foundMs)}. Choose it with --at.`;
+  throw new Failure(gap, foundMs === 0 ? "No earlier restore point is known to be good." : advice);
 }
 
 function noMoment({ rounds }: Timeline, { at }: Choice): Failure {
   const limit = at === undefined ? "" : ` up to ${momentText(at)}`;
-  const text = `${rounds.repository.store.location} has no complete moment${limit}.`;
+  const text = `${rounds.repository.store.location} has no complete restore point${limit}.`;
   return new Failure(text, "`holdfast backup list` shows which times can be restored.");
 }
 
@@ -115,7 +115,7 @@ export function incompleteMoment({ spans }: Timeline, takenAt: number, flaw: str
   const complete = spans.findLast(({ isComplete }) => isComplete);
   const other = complete === undefined ? "" : `, or the last complete one with --at ${momentText(complete.to)}`;
   return new Failure(
-    `The moment ${momentText(takenAt)} is incomplete, because ${flaw}. It may lack records and split transactions.`,
+    `The restore point ${momentText(takenAt)} is incomplete, because ${flaw}. It may lack records and split transactions.`,
     `Choose it with --allow-incomplete${other}.`,
   );
 }

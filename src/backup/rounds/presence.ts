@@ -23,7 +23,8 @@ import type { RoundStore } from "./round-store.ts";
 const MAX_FOUND = 20;
 const NAMES_PER_REQUEST = 1000;
 
-export const NOT_NEEDED = "Only a restore of a base itself needs that, and the moments after it do not.";
+export const NOT_NEEDED =
+  "Only a restore of the full backup itself needs that, and the restore points after it do not.";
 
 export interface PresentMoments {
   /** The moments whose objects all exist. */

@@ -109,7 +109,7 @@ export class RoundWriter {
     } catch (error) {
       if (!(error instanceof Damage)) throw error;
       writer.obstacles.push(error);
-      context.warn(`${error.message} The rounds continue after a new base.`);
+      context.warn(`${error.message} The increments continue after a new full backup.`);
     }
     return writer;
   }
@@ -263,13 +263,13 @@ async function takeOver({ persist }: WriterContext, earlier: Timeline): Promise<
 function displacedFailure({ repository: { store } }: RoundStore): Failure {
   return new Failure(
     `Another \`holdfast backup run\` is writing to ${store.location}.`,
-    "Run only one for each place.",
+    "Run only one for each backup location.",
   );
 }
 
 function endedFailure({ repository: { store } }: RoundStore, { takenAt, restoredClusterId }: EndMark): Failure {
   return new BackupEnded(
-    `The backup in ${store.location} has ended: its moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`,
+    `The backup in ${store.location} has ended: its restore point ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`,
     "Keep clients away from the old cluster. Back up the new one into another directory or prefix.",
   );
 }

@@ -126,7 +126,7 @@ class Run {
     if (hasLostRounds) await this.start("report", () => this.audit.reportWhatIsLeft(this.writer.obstacles));
     while (this.writer.base === null) {
       await service.pause(this.baseDueMs - service.monotonicMs());
-      if (service.isStopping) throw new Failure("The backup was stopped before its base was complete.");
+      if (service.isStopping) throw new Failure("The backup was stopped before its full backup was complete.");
       await this.start("base", () => this.makeBase());
       if (this.fatal.length > 0) throw this.fatal[0];
       await this.adopt(this.fresh);
@@ -164,8 +164,8 @@ class Run {
   private async onRound(round: Round, isLast: boolean): Promise<void> {
     const { service, onRound } = this.options;
     onRound?.(round);
-    if (round.flaw !== null) service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
-    else service.resolve("round", `The moments are complete from ${momentText(round.takenAt)} on.`);
+    if (round.flaw !== null) service.warn("round", `The new restore points are incomplete, because ${round.flaw}.`);
+    else service.resolve("round", `The restore points are complete from ${momentText(round.takenAt)} on.`);
     const isDue = this.audit.isDue(round) && !this.jobs.has("report");
     if (isDue || isLast) await this.audit.recordProgress(round.chain);
     if (isDue) void this.start("report", () => this.audit.check(round));
@@ -195,10 +195,10 @@ class Run {
     const { service, baseAdmin, store, source, baseIntervalMs, keepMs } = this.options;
     const fromRound = this.writer.next;
     if (this.writer.hasDiverged)
-      service.say("The cluster has lost or replaced records. The moments that have them are kept.");
+      service.say("The cluster has lost or replaced records. The restore points that have them are kept.");
     this.writer.hasDiverged = false;
     const onProgress = (bytes: number): void => {
-      if (service.isStopping) throw new Failure("The base was stopped.");
+      if (service.isStopping) throw new Failure("The full backup was stopped.");
       this.options.onProgress?.(bytes);
     };
     let pauseMs = Math.min(this.baseRetryMs, baseIntervalMs);
@@ -208,8 +208,10 @@ class Run {
       const { manifest, cut, copiedBytes, damaged } = await createBackup(baseAdmin, store, options);
       if (damaged.length > 0) service.say(repairText(damaged));
       if (lacks(manifest, "unreadable"))
-        throw new Failure(`Backup ${manifest.id} cannot be a base, because remote records could not be read.`);
-      service.say(`Created backup ${manifest.id} as a new base. Copied ${formatBytes(copiedBytes)} of records.`);
+        throw new Failure(
+          `No increments can build on backup ${manifest.id}, because remote records could not be read.`,
+        );
+      service.say(`Created full backup ${manifest.id}. Copied ${formatBytes(copiedBytes)} of records.`);
       [this.fresh, this.baseRetryMs, pauseMs] = [{ manifest, cut, fromRound }, FIRST_BASE_RETRY_MS, baseIntervalMs];
     } catch (error) {
       if (error instanceof PlaceFull) await this.room.free();

@@ -69,7 +69,7 @@ export class Timeline {
     if (exact) return exact;
     const times = found.flatMap((round) => (round === null ? [] : momentText(round.takenAt)));
     throw new Failure(
-      `The moment before ${momentText(timeMs)} is uncertain, because a clock was wrong while the backup was written.`,
+      `The restore point before ${momentText(timeMs)} is uncertain, because a clock was wrong while the backup was written.`,
       `Choose one with its exact time, such as --at ${times.join(" or --at ")}. \`holdfast backup list\` shows the periods in the order in which they were written.`,
     );
   }
@@ -125,8 +125,8 @@ export class Timeline {
   requireNoOutage(takenAt: number, at = takenAt): void {
     if (!isOutage(at - takenAt, this.head.round?.intervalMs ?? 0)) return;
     throw new Failure(
-      `The backup has a gap at ${momentText(at)}: \`holdfast backup run\` stored no complete moment then.`,
-      `The last moment before it is ${momentText(takenAt)}. Choose it with --at.`,
+      `The backup has a gap at ${momentText(at)}: \`holdfast backup run\` stored no complete restore point then.`,
+      `The last restore point before it is ${momentText(takenAt)}. Choose it with --at.`,
     );
   }
 
@@ -136,8 +136,8 @@ export class Timeline {
     const timeMs = await this.lastGoodBefore(error.object);
     const advice =
       timeMs === null
-        ? "No earlier moment is known to be good. `holdfast backup verify` checks all."
-        : `The last good moment before it is ${momentText(timeMs)}. Choose it with --at.`;
+        ? "No earlier restore point is known to be good. `holdfast backup verify` checks all."
+        : `The last good restore point before it is ${momentText(timeMs)}. Choose it with --at.`;
     return new Failure(error.message, advice);
   }
 

@@ -116,7 +116,7 @@ export function unstoredMarkOf(round: Round, next: Position): Promotion {
 
 export function aliveFailure(): Failure {
   return new Failure(
-    "The old cluster is still running: new rounds are arriving. Nothing was promoted.",
+    "The old cluster is still running: new increments are arriving. Nothing was promoted.",
     "Stop its clients, and then `holdfast backup run`. --force promotes regardless, and loses what the clients write from now on.",
   );
 }

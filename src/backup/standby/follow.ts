@@ -55,7 +55,7 @@ export async function followBackup(
     const { number } = head.next;
     try {
       if (head.round === null)
-        service.warn("round", head.damage?.message ?? "Waiting for the first round of `holdfast backup run`.");
+        service.warn("round", head.damage?.message ?? "Waiting for the first increment of `holdfast backup run`.");
       else if (head.round.chain.base !== brokenBase && (await approach(standby, head.round, service)))
         onReached(head.round);
       await standby.saveIfDue();
@@ -80,17 +80,17 @@ async function approach(standby: Standby, round: Stored<Round>, service: Service
   if (reached !== null && keyOfRound(reached) > keyOfRound(round))
     service.warn(
       "round",
-      `The backup ends before this standby's moment ${momentText(reached.takenAt)}: it has lost rounds.`,
+      `The backup ends before this standby's restore point ${momentText(reached.takenAt)}: it has lost increments.`,
     );
   if (reached !== null && keyOfRound(reached) >= keyOfRound(round)) return false;
   if (round.flaw !== null) {
-    service.warn("round", `The new moments are incomplete, because ${round.flaw}.`);
+    service.warn("round", `The new restore points are incomplete, because ${round.flaw}.`);
     if (reached?.flaw === null && Math.abs(round.takenAt - reached.takenAt) < LINGER_MS) return false;
   }
   if (reached !== null && reached.number + 1 < round.chain.first)
     service.warn(
       "base",
-      `The rounds after ${momentText(reached.takenAt)} were missed. Continuing with backup ${round.chain.base}.`,
+      `The increments after ${momentText(reached.takenAt)} were missed. Continuing with backup ${round.chain.base}.`,
     );
   if (round.lacksUsers)
     service.warn(
@@ -111,5 +111,5 @@ async function nextHead({ rounds }: Site, head: Head): Promise<Head> {
 }
 
 function stuckText({ reached }: Standby, { message }: Damage): string {
-  return `${message} The standby ${reached === null ? "waits" : `stays at ${momentText(reached.takenAt)}`} until the next base.`;
+  return `${message} The standby ${reached === null ? "waits" : `stays at ${momentText(reached.takenAt)}`} until the next full backup.`;
 }

@@ -86,12 +86,12 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     standby.onImage = (image) => review.judge(image);
     const agreed = mark ?? (await endBackup(standby, timeline, options));
     if (options.at !== undefined && agreed.takenAt > options.at) {
-      const text = `Another node has promoted the moment ${momentText(agreed.takenAt)}, which is after --at.`;
+      const text = `Another node has promoted the restore point ${momentText(agreed.takenAt)}, which is after --at.`;
       throw new Failure(text, "Leave out --at, or use `holdfast backup restore --at` on all nodes.");
     }
     const reachedMs = standby.reached?.takenAt ?? 0;
     if (reachedMs > agreed.takenAt)
-      service.say(`This standby goes back from ${momentText(reachedMs)} to the moment that was promoted.`);
+      service.say(`This standby goes back from ${momentText(reachedMs)} to the restore point that was promoted.`);
     await review.enter(promoted);
     await standby.promote(agreed, options.initialVoters, options.users);
     return agreed;
@@ -138,15 +138,15 @@ async function chooseMoment(
   timeline.requireNoOutage(round.takenAt, options.at);
   if (options.at === undefined && reached !== null && keyOfRound(reached) > keyOfRound(round)) {
     throw new Failure(
-      `This standby is at ${momentText(reached.takenAt)}, but ${timeline.rounds.repository.store.location} lacks the rounds after ${momentText(round.takenAt)}.`,
-      `Use a place that has them. --at ${momentText(round.takenAt)} discards the standby's later records, so copy its directories first.`,
+      `This standby is at ${momentText(reached.takenAt)}, but ${timeline.rounds.repository.store.location} lacks the increments after ${momentText(round.takenAt)}.`,
+      `Use a backup location that has them. --at ${momentText(round.takenAt)} discards the standby's later records, so copy its directories first.`,
     );
   }
   if (round.flaw !== null && options.allowIncomplete !== true)
     throw incompleteMoment(timeline, round.takenAt, round.flaw);
   if (round.lacksUsers && options.allowIncomplete !== true && (options.users ?? []).length === 0)
     throw new Failure(
-      `The moment ${momentText(round.takenAt)} lacks the SCRAM users, so none of them could log in.`,
+      `The restore point ${momentText(round.takenAt)} lacks the SCRAM users, so none of them could log in.`,
       "Give all nodes the same --add-scram for an administrator, or add --allow-incomplete.",
     );
   return round;

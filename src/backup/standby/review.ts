@@ -52,7 +52,7 @@ export class Review {
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       this.say(
-        `The place does not record this promotion, so never promote this node into empty directories. ${error.message}`,
+        `The backup location does not record this promotion, so never promote this node into empty directories. ${error.message}`,
       );
     }
     await this.compareWith(promoted, false);

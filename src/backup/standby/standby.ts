@@ -71,7 +71,7 @@ export function savedStateOf({ ports: { disk }, layout, rounds: { repository } }
   if (state === null) throw new Failure(`${path} is damaged, or from a newer release.`, advice);
   if (state.clusterId !== repository.clusterId) {
     const text = `${repository.store.location} has the backup of the cluster ${repository.clusterId}, but this standby follows ${state.clusterId}.`;
-    throw new Failure(text, "Name the place that it has followed.", ExitCode.usage);
+    throw new Failure(text, "Name the backup location that it has followed.", ExitCode.usage);
   }
   const describe = (nodeId: number, directories: readonly string[]): string =>
     `node ${nodeId} in ${directories.join(", ")}`;

@@ -97,16 +97,17 @@ export async function list(directory: string, options: ReadOptions): Promise<voi
       momentText(to),
       isComplete ? "yes" : "no",
     ]);
-    print(`\n${table(["MOMENTS FROM", "TO", "COMPLETE"], times)}`);
-    note("These moments have their files. `holdfast backup verify` checks the contents.");
+    print(`\n${table(["RESTORE POINTS FROM", "TO", "COMPLETE"], times)}`);
+    note("These restore points have their files. `holdfast backup verify` checks the contents.");
   }
-  if (head.round?.flaw) note(`The newest moment is incomplete, because ${head.round.flaw}.`);
+  if (head.round?.flaw) note(`The newest restore point is incomplete, because ${head.round.flaw}.`);
   for (const { message } of missing) note(message);
   for (const [id, { length }] of inBackups) if (length > 0) note(`Backup ${id} lacks files, and cannot be restored.`);
-  if (inMoments.length > 0) note("The moments that lack files are not listed. `holdfast backup verify` names all.");
+  if (inMoments.length > 0)
+    note("The restore points that lack files are not listed. `holdfast backup verify` names all.");
   if (promoted !== null) note(promotedText(promoted));
   for (const { base, hold } of live)
-    if (hold !== null) note(`The moments after backup ${base} are the last with ${hold.what}.`);
+    if (hold !== null) note(`The restore points after backup ${base} are the last with ${hold.what}.`);
   for (const id of damaged) note(`The manifest of backup ${id} is damaged or missing.`);
   for (const manifest of manifests) if (flawOf(manifest) !== null) note(incompleteText(manifest));
   for (const { id, what } of losses) note(`The backups after ${id} lack ${what}.`);
@@ -123,8 +124,8 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
     if (options.json) printJson({ problems: damage });
     else print(damage.join("\n"));
     const advice =
-      "A round cannot be replaced, but the moments of the next base do not need it: give up the others with `holdfast backup remove --id ID`, where ID is their base. `holdfast backup create --full` replaces the files in objects/ whose records the cluster still has.";
-    throw new Failure("Some moments cannot be restored.", advice);
+      "An increment cannot be replaced, but the restore points of the next full backup do not need it. Give up the others with `holdfast backup remove --id ID`, where ID is the full backup that they build on. `holdfast backup create --full` replaces the files in objects/ whose records the cluster still has.";
+    throw new Failure("Some restore points cannot be restored.", advice);
   }
   const [{ manifest, round }, problems] = await withChosen(
     timeline,
@@ -132,7 +133,7 @@ export async function verify(directory: string, options: ReadOptions): Promise<v
     "Checked",
     async (backup) => [backup, await backup.verify()] as const,
   );
-  const others = checksAll ? ", and the files of all earlier moments" : "";
+  const others = checksAll ? ", and the files of all earlier restore points" : "";
   if (options.json) printJson({ ...summaryOf(manifest), round, problems });
   else print(problems.length === 0 ? `Verified ${describe(manifest, round)}${others}.` : problems.join("\n"));
   warnOfGaps(manifest);

@@ -35,16 +35,17 @@ export function define(): Command {
     backup
       .command(name)
       .description(description)
-      .argument("<directory>", "the directory of the backups, or s3://BUCKET/PREFIX", nonEmptyName("directory"))
+      .argument("<directory>", "the backup location: a directory, or s3://BUCKET/PREFIX", nonEmptyName("directory"))
       .addHelpText("after", `\n${help}`);
   const idOption = (): Option =>
     new Option("--id <number>", "the backup to read (default: the newest)")
       .argParser(wholeNumber("--id", 1, MAX_ID))
       .conflicts("at");
   const atOption = (): Option =>
-    new Option("--at <time>", "the last complete moment up to this time, such as 2026-01-31T12:00:00Z").argParser(
-      timeParser("--at"),
-    );
+    new Option(
+      "--at <time>",
+      "the last complete restore point up to this time, such as 2026-01-31T12:00:00Z",
+    ).argParser(timeParser("--at"));
   const brokersOption = (): Option =>
     new Option(
       "--new-brokers <ids>",
@@ -55,7 +56,10 @@ export function define(): Command {
       .argParser(each(nonEmpty("--add-scram")))
       .default([]);
   const incompleteOption = (): Option =>
-    new Option("--allow-incomplete", "accept a backup or moment that may lack records or users, or split transactions");
+    new Option(
+      "--allow-incomplete",
+      "accept a backup or restore point that may lack records or users, or split transactions",
+    );
 
   addCommonOptions(
     subcommand(
@@ -85,13 +89,13 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
     subcommand(
       "run",
       "back up continuously, until it is stopped",
-      "Example:\n  holdfast backup run s3://my-bucket/kafka --every 5s --keep-for 2d\n\nIt needs the same rights and variables as `create`. SIGTERM or Ctrl+C writes a last moment.",
+      "Example:\n  holdfast backup run s3://my-bucket/kafka --every 5s --keep-for 2d\n\nIt needs the same rights and variables as `create`. SIGTERM or Ctrl+C writes a last restore point.",
     )
-      .addOption(durationOption("--every", "time between two moments", "1d").default(5000, "5s"))
+      .addOption(durationOption("--every", "time between two restore points", "1d").default(5000, "5s"))
       .addOption(brokersOption())
-      .addOption(durationOption("--keep-for", "remove the moments that are older (default: none)", "36500d"))
+      .addOption(durationOption("--keep-for", "remove the restore points that are older (default: none)", "36500d"))
       .addOption(
-        durationOption("--base-every", "time between the backups on which the moments build", "7d").default(
+        durationOption("--base-every", "time between the full backups, on which the increments build", "7d").default(
           3_600_000,
           "1h",
         ),
@@ -108,7 +112,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
 
   subcommand(
     "verify",
-    "read a whole backup, or all moments, and check them",
+    "read a whole backup, or all restore points, and check them",
     "Example:\n  holdfast backup verify ./backups",
   )
     .addOption(idOption())
@@ -172,7 +176,7 @@ and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or HOLDFAST_S3_CREDENTIALS for a role.`,
   const promote = subcommand(
     "promote",
     "end a continuous backup, and turn a standby into a node of a new cluster",
-    "Example:\n  holdfast backup promote s3://my-bucket/kafka --config server.properties\n\nRun it on each standby node, and then `holdfast serve`. The first one chooses the moment for all.\nIt cannot be undone, so rehearse with `restore`.",
+    "Example:\n  holdfast backup promote s3://my-bucket/kafka --config server.properties\n\nRun it on each standby node, and then `holdfast serve`. The first one chooses the restore point for all.\nIt cannot be undone, so rehearse with `restore`.",
   )
     .option("--config <file>", "the server.properties of the standby node", nonEmpty("--config"))
     .addOption(atOption())

@@ -33,7 +33,7 @@ async function planOf(repository: Repository, id: number): Promise<string> {
   const ids = await repository.requireId(id);
   const manifest = await repository.manifest(id);
   const lines = [`This removes ${manifest === null ? `backup ${id}, whose manifest is damaged` : describe(manifest)}.`];
-  if (manifest?.isBase) lines.push("The moments from then until the next base go with it.");
+  if (manifest?.isBase) lines.push("The restore points from then until the next full backup go with it.");
   if (ids.length === 1) lines.push("It is the only backup.");
   const newest = await repository.manifest(ids[ids.length - 1]);
   const loss = newest?.losses?.find((each) => each.id === id);

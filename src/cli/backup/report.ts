@@ -38,12 +38,12 @@ export function summaryOf(manifest: Manifest): Summary {
 /** `round` is 0 unless the manifest describes a moment of a continuous backup. */
 export function describe(manifest: Manifest, round = 0): string {
   const { id, takenAt, topics, bytes } = summaryOf(manifest);
-  if (round > 0) return `the moment ${momentText(takenAt)} (${counted(topics, "topic")})`;
+  if (round > 0) return `the restore point ${momentText(takenAt)} (${counted(topics, "topic")})`;
   return `backup ${id} of ${momentText(takenAt)} (${counted(topics, "topic")}, ${formatBytes(bytes)})`;
 }
 
 export function incompleteText(manifest: Manifest, round = 0): string {
-  const subject = round > 0 ? `The moment ${momentText(manifest.takenAt)}` : `Backup ${manifest.id}`;
+  const subject = round > 0 ? `The restore point ${momentText(manifest.takenAt)}` : `Backup ${manifest.id}`;
   return `${subject} is incomplete, because ${flawOf(manifest)}.`;
 }
 
@@ -78,7 +78,7 @@ export function removalText({ reason, backups, objects, bytes }: Removal): strin
 }
 
 export function promotedText({ takenAt, restoredClusterId }: Pick<Manifest, "takenAt" | "restoredClusterId">): string {
-  return `The moment ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`;
+  return `The restore point ${momentText(takenAt)} was promoted to the cluster ${restoredClusterId}.`;
 }
 
 /** Returns the fields of --json that describe the resulting cluster. */

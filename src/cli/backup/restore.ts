@@ -79,7 +79,7 @@ function sameChoice(manifest: Manifest, round: number, options: RestoreOptions):
 function announce({ head: { mark } }: Timeline, { manifest, round }: Backup, { at }: Choice): void {
   if (round > 0 || at !== undefined) note(`Restoring ${describe(manifest, round)}.`);
   if (at !== undefined && at - manifest.takenAt > NEAR_MS)
-    note(`That is ${formatDuration(at - manifest.takenAt)} before --at, because there is no moment in between.`);
+    note(`That is ${formatDuration(at - manifest.takenAt)} before --at, because there is no restore point in between.`);
   if (mark !== null) note(`${promotedText(mark)} A restore makes another cluster, whose nodes cannot join that one.`);
 }
 
@@ -88,7 +88,7 @@ function requirePast({ manifest }: Backup, { at }: Choice): void {
   if (at === undefined || at <= wallMs() || at === manifest.takenAt) return;
   throw new Failure(
     `--at means ${momentText(at)}, which is in the future.`,
-    `Check its time zone. For the newest moment before it, give --at ${momentText(manifest.takenAt)}.`,
+    `Check its time zone. For the newest restore point before it, give --at ${momentText(manifest.takenAt)}.`,
     ExitCode.usage,
   );
 }

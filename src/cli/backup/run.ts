@@ -44,10 +44,10 @@ export async function run(place: string, options: RunOptions): Promise<void> {
     }),
   ).catch((error: unknown) => {
     const isLost = error instanceof LastMomentLost || error instanceof PlaceGone;
-    if (completeMs > 0 && !isLost) note(`The last complete moment is ${momentText(completeMs)}.`);
+    if (completeMs > 0 && !isLost) note(`The last complete restore point is ${momentText(completeMs)}.`);
     throw error;
   });
   if (flaw !== null)
-    throw new Failure(`Stopped. The last moment, ${momentText(takenAt)}, is incomplete, because ${flaw}.`);
-  if (!options.json) print(`Stopped. The last moment, ${momentText(takenAt)}, is complete.`);
+    throw new Failure(`Stopped. The last restore point, ${momentText(takenAt)}, is incomplete, because ${flaw}.`);
+  if (!options.json) print(`Stopped. The last restore point, ${momentText(takenAt)}, is complete.`);
 }

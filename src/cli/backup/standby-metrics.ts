@@ -45,7 +45,7 @@ export async function serveMetrics(address: string, config: NodeConfig, state: S
 
 function metricsOf(state: StandbyState): string {
   const { cluster } = state;
-  const age = gauge("age_seconds", "Age of the last complete moment that this standby has reached.", [
+  const age = gauge("age_seconds", "Age of the last complete restore point that this standby has reached.", [
     ["", Math.round(state.age.ms()) / 1000],
   ]);
   if (cluster === null) return age;

@@ -96,12 +96,12 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
     });
   else {
     print(
-      `Promoted node ${node.nodeId} to the moment ${momentText(takenAt)} (${formatDuration(wallMs() - takenAt)} ago).`,
+      `Promoted node ${node.nodeId} to the restore point ${momentText(takenAt)} (${formatDuration(wallMs() - takenAt)} ago).`,
     );
     print(
       isPlanned && round.flaw === null
-        ? "The backup was stopped at that moment. Nothing is lost if the clients had stopped before it."
-        : "Everything that the old cluster accepted after that moment is lost, and the transactions that were open are aborted.",
+        ? "The backup was stopped at that restore point. Nothing is lost if the clients had stopped before it."
+        : "Everything that the old cluster accepted after that restore point is lost, and the transactions that were open are aborted.",
     );
     print(
       `The new cluster's id is ${restoredClusterId}. Promote its other nodes${otherNodesOptions(options, choice)}, start them all, and restart the clients.${otherNodesAdvice(options, cluster)}`,
@@ -111,7 +111,7 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
     note(
       `${place} was too full to record the promotion, so the backup has not ended. Stop \`holdfast backup run\` yourself, and give all nodes ${choice.join(" ")}. A node that has never followed must run \`holdfast backup follow\` first.`,
     );
-  if (round.flaw !== null) note(`The moment may lack records and split transactions, because ${round.flaw}.`);
+  if (round.flaw !== null) note(`The restore point may lack records and split transactions, because ${round.flaw}.`);
   warnOfGaps(round);
   note(HOLD_SET);
 }

@@ -31,10 +31,10 @@ export function* exposeHealth({ health }: HoldfastNode, into: Exposition): Itera
   const backupAgeMs = health.backupAgeMs();
   into.gauge(
     "holdfast_backup_age_seconds",
-    "Age of the last complete backup in the place that is furthest behind, or -1 if none has been reported.",
+    "Age of the last complete backup in the backup location that is furthest behind, or -1 if none has been reported.",
     backupAgeMs === null ? -1 : backupAgeMs / 1000,
   );
-  into.family("holdfast_backup_place_age_seconds", "gauge", "Age of the last complete backup in each place.");
+  into.family("holdfast_backup_place_age_seconds", "gauge", "Age of the last complete backup in each backup location.");
   for (const { location: place, intervalMs, ageMs } of health.backupPlaces())
     into.sample(ageMs / 1000, { place, command: intervalMs > 0 ? "run" : "create" });
 }

@@ -55,7 +55,7 @@ test("a lost moment is still owed if the place has a later one", () => {
 test("a time may be refused for a removed backup only between the owed moments, and with the right advice", () => {
   const owed = [1, 3].map((base) => ({ base, round: base, takenAt: base * 1000 }));
   const text = (id: number, ms: number): string =>
-    `one of backup ${id}, which is no longer there. The last good moment before it is ${new Date(ms).toISOString()}. `;
+    `one of backup ${id}, which is no longer there. The last good restore point before it is ${new Date(ms).toISOString()}. `;
   assert.equal(judgeGap(2000, text(2, 1000), owed), null);
   for (const [at, refusal] of [
     [2000, text(3, 1000)],
@@ -70,7 +70,7 @@ test("a time may be refused for a removed backup only between the owed moments, 
 test("a command may fail only with the name of an object that is really lost", () => {
   const lost = new Set(["backups/000002.json"]);
   assert.equal(judgeRefusal("backups/000002.json is missing.", lost), null);
-  for (const message of ["backups/000001.json is missing.", "There is no complete moment."])
+  for (const message of ["backups/000001.json is missing.", "There is no complete restore point."])
     assert.match(judgeRefusal(message, lost) ?? "", /without naming a lost object/);
 });
 

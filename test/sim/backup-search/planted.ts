@@ -112,7 +112,7 @@ export const PLANTED: readonly PlantedFault[] = [
       endsCalmly: false,
       kinds: ["setClock", "stopWriter", "stopWriter"],
     },
-    found: /has no complete moment|it selects the moment|is uncertain/,
+    found: /has no complete restore point|it selects the moment|is uncertain/,
     plant: () => returning(Room, "doubtOfClock", {}),
   },
   {

@@ -268,7 +268,7 @@ groups:
         for: 2m
         labels: { severity: critical, wake: "no" }
         annotations:
-          summary: "The last complete backup in a place is overdue."
+          summary: "The last complete backup in a backup location is overdue."
           runbook: docs/guide/runbook.md#backupold
       - alert: StandbyBehind
         expr: holdfast_standby_age_seconds > 300 or up{job=~"holdfast-standby.*"} == 0

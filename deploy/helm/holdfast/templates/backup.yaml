@@ -6,7 +6,7 @@ spec:
   {{- include "holdfast.pod" . | nindent 2 }}
   serviceAccountName: {{ include "holdfast.fullname" . }}
   {{- if $backup.continuous }}
-  # A stop writes a last round.
+  # A stop writes a last increment.
   terminationGracePeriodSeconds: 120
   {{- else }}
   restartPolicy: Never

@@ -201,14 +201,14 @@ export const brokerNode = [
     "holdfast.backup.max.age.ms",
     -1,
     "medium",
-    "Age of the last complete backup in any place at which nodes report `backup-old`. -1 means 26 hours, or after `holdfast backup run` three of its intervals and at least five minutes. A positive value also reports that there is no backup yet. 0 turns this off.",
+    "Age of the last complete backup in any backup location at which nodes report `backup-old`. -1 means 26 hours, or after `holdfast backup run` three of its intervals and at least five minutes. A positive value also reports that there is no backup yet. 0 turns this off.",
     { min: -1, updateMode: "cluster-wide" },
   ),
   long(
     "holdfast.backup.time.ms",
     0,
     "low",
-    "Time of the last complete backup, in ms since 1970. `holdfast backup` and a promotion set it, and a restore drops it. It counts only while no place has reported in its own config, `holdfast.backup.place.*`.",
+    "Time of the last complete backup, in ms since 1970. `holdfast backup` and a promotion set it, and a restore drops it. It counts only while no backup location has reported in its own config, `holdfast.backup.place.*`.",
     { min: 0, updateMode: "cluster-wide" },
   ),
   long(

@@ -61,7 +61,7 @@ export function backupFindings(config: NodeConfig, image: MetadataImage, nowMs: 
         ? `${where} has lost objects, and has no complete backup`
         : `The last complete backup in ${where} is overdue`,
       maxAgeMs,
-      ` If that place is no longer used, run \`holdfast config delete broker ${names.join(" ")}\`.`,
+      ` If that backup location is no longer used, run \`holdfast config delete broker ${names.join(" ")}\`.`,
     );
   });
 }
