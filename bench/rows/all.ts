@@ -10,6 +10,7 @@ import type { Rows } from "./row.ts";
 import { SCALE } from "./scale.ts";
 import { SPRING } from "./spring.ts";
 import { STARTS } from "./starts.ts";
+import { WAITS } from "./waits.ts";
 import { WARM } from "./warm.ts";
 
 export const ROWS: Rows = {
@@ -24,6 +25,7 @@ export const ROWS: Rows = {
   ...CROWDS,
   ...AGED,
   ...SPRING,
+  ...WAITS,
   // These come last, because their clusters keep running.
   ...WARM,
 };
