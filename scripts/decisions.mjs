@@ -10,21 +10,17 @@ const read = (name) => readFileSync(join(folder, name), "utf8");
 
 /** The decisions' numbers by subject. */
 const SUBJECTS = {
-  Foundations: [1, 2, 13, 62, 73, 74],
-  "Replication and elections": [9, 16, 19, 24, 36, 37, 50, 75],
-  "Failure detection and networks": [20, 56, 59, 84, 91, 92],
-  "Storage and syncs": [10, 11, 15, 21, 23, 27, 49, 65, 72, 88],
-  "Damage and repair": [14, 34, 35, 55, 66, 67],
-  "Retention, compaction and the undo": [51, 70, 71, 77, 93],
-  "Backups and tiered storage": [41, 48, 52, 53, 61, 98, 99, 114],
-  "Topics, groups and dead letters": [6, 26, 30, 33, 68, 79],
-  "Memory and speed": [25, 28, 89, 94, 106, 109],
-  Security: [31, 32, 40, 100, 101, 113],
-  Schemas: [17, 45, 46, 63, 64],
-  "Operations and health": [42, 57, 58, 90, 102, 103],
-  "Clusters for tests": [3, 4, 5, 39, 43, 69, 104, 105, 111],
-  "Commands, console and course": [12, 18, 22, 29],
-  "Build and release": [7, 44, 108],
+  Foundations: [1, 2, 62, 73, 74],
+  "Replication and coordinators": [6, 91, 92, 109],
+  "Storage and repair": [34, 35, 55, 65],
+  "Retention, compaction and the undo": [51, 70, 93],
+  "Backups and tiered storage": [41, 48, 52, 53, 98, 99, 114],
+  "Memory and speed": [25, 28, 89, 94],
+  Security: [40, 100, 101],
+  "Schemas and records": [17, 29, 45, 46, 63, 64, 79],
+  "Operations and health": [42, 57, 103],
+  "Clusters for tests": [3, 39, 43, 105],
+  "Build and release": [7, 44],
 };
 
 /** Returns the sections of the index. Throws if a decision has no subject. */
@@ -45,16 +41,16 @@ export async function decisionDocuments() {
   const names = readdirSync(folder)
     .filter((name) => /^\d{4}-/.test(name))
     .sort();
-  const rows = EXTENSIONS.map(({ message, fields, purpose, decision }) => {
+  const rows = EXTENSIONS.map(({ message, fields, purpose, decision, page }) => {
     const own = new Set(fields.map((field) => `\`${field.split(".")[1]}\``));
     const name = names.find((each) => Number.parseInt(each, 10) === decision);
-    const link = decision === undefined ? "" : ` ([decision ${decision}](${name}))`;
-    return `| ${message} | ${[...own].join(", ")} | ${purpose}${link} |\n`;
+    const target = name ?? (page && `../development/${page}`);
+    return `| ${message} | ${[...own].join(", ")} | ${target ? `[${purpose}](${target})` : purpose} |\n`;
   });
   return new Map([
     [
       join(folder, "README.md"),
-      `# Decisions\n\nEach states a choice that a reader might question, its reason and its cost.\n\n${indexOf(names).join("\n")}`,
+      `# Decisions\n\nEach states a choice that spans modules, its reason and its cost. A reason that concerns one module is a comment there.\n\n${indexOf(names).join("\n")}`,
     ],
     [join(folder, names[0]), read(names[0]).replace(/(?<=^\|---.*\n)(\|.*\n)+/m, () => rows.join(""))],
   ]);

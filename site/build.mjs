@@ -1,5 +1,7 @@
 // Turns the repository's Markdown into web pages with a search index: node site/build.mjs OUTPUT-DIRECTORY.
 // All links are relative, so the pages work under any path. `npm run site` installs the tools and runs this.
+// Eleventy's plain pages need no inline script and build in seconds. VitePress needs its path at build time. Diagrams
+// are SVG files, because Mermaid needs a script, or a browser in the build.
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import Eleventy from "@11ty/eleventy";

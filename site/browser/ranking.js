@@ -1,4 +1,5 @@
-// Ranks the manual's sections for a question (decision 108).
+// Ranks the manual's sections for a question. People type questions, and a search that requires every word on one page
+// finds nothing, or the longest pages. The browser indexes the text itself, which would not suit a far larger manual.
 import MiniSearch from "./libraries/minisearch.js";
 import { stemmer } from "./libraries/stemmer.js";
 

@@ -5,6 +5,10 @@ import type { Writable } from "node:stream";
  * Kills the brokers and deletes temporary data when this process exits, even if it is killed. The
  * guardian is a shell in its own session that reads from a pipe and starts the cleanup when the
  * pipe closes. (Brokers cannot watch a pipe themselves, because a paused broker would not react.)
+ *
+ * Brokers need it because they are detached from the terminal. Otherwise Ctrl-C would stop them all at once, and none
+ * could hand over its partitions. Each broker's process reports its id before it executes the broker, so none is
+ * missed. Windows has neither such a shell nor signals, so brokers stay attached there and end with this process.
  */
 export class Guardian {
   private readonly shell: ChildProcess | null;

@@ -10,9 +10,12 @@ import { wallMs } from "../runtime/time/real-time.ts";
  * the program is killed.
  *
  * A client that outlives its cluster keeps trying that cluster's ports, so they must stay unused for long. Programs
- * therefore take the block that has rested longest, and continue in it where its last owner stopped.
+ * therefore take the block that has rested longest, and continue in it where its last owner stopped. A file in the
+ * user's cache keeps that order. A clock could not, because programs that start clusters quickly run ahead of it.
  *
- * All blocks are below the range that systems use for outgoing connections.
+ * All blocks are below the range that systems use for port 0 and for outgoing connections, where a restarted broker
+ * could find its port taken. Other programs ignore the reservations, so a start that loses a port tries again with
+ * other ports. Passing open sockets to the brokers would close that gap, but Apache Kafka cannot take them.
  */
 const FIRST_PORT = 10_240;
 const BLOCK_SIZE = 64;

@@ -1,4 +1,8 @@
-// A cluster that replaces a test suite's brokers: docs/decisions/0104-keep-a-suites-listeners-apart-from-our-own.md.
+// A cluster that replaces a test suite's brokers, and opens the suite's listeners with their logins, certificates and
+// authorizer. The nodes and Holdfast's own client then use a further listener on loopback, with a random super user.
+// The suite's settings between brokers cannot serve, because their certificates name other hosts, and a setup with
+// ZooKeeper has no login for controllers. Making `User:ANONYMOUS` a super user would let a test of ACLs pass by
+// mistake. So `BrokerPlan.port` is not always the port for the user's clients; `clientPortOf` returns that one.
 
 import { randomUUID } from "node:crypto";
 import { hostPortText } from "../core/base/network-address.ts";

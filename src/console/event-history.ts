@@ -19,6 +19,10 @@ const OMITTED_KINDS: ReadonlySet<string> = new Set<ConsoleEventKind>([
 /**
  * The changes that the Events page lists. Each kind has its own limit, so that a group that keeps rebalancing does not
  * displace an election.
+ *
+ * Changes are recorded before anybody asks, and brokers keep their own in memory for a console that connects later.
+ * Traffic costs processor time for every batch, so the console reconnects to add it on demand. A second stream would be
+ * simpler, but the two would replay independently, and could show a follower's append before its truncation.
  */
 export class EventHistory {
   /** Sequence number of the newest event that was dropped; 0 if there is none. */

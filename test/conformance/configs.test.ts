@@ -53,7 +53,7 @@ const DESCRIBE = { keys: null, includeSynonyms: true, includeDocumentation: fals
  */
 const HOLDFAST_ONLY = /^(holdfast|confluent)\.|^(allow\.everyone\.if\.no\.acl\.found|http\.listeners|super\.users)$/;
 /**
- * Configs whose Holdfast default depends on the number of brokers (decision 7); see
+ * Configs whose Holdfast default depends on the number of brokers; see
  * src/core/config/defaults.ts.
  */
 const OTHER_DEFAULT = ["default.replication.factor", "min.insync.replicas"];

@@ -2,11 +2,20 @@ import type { Schema } from "../../src/core/protocol/schema.ts";
 
 const VOTER_VIEW = "the voters in the sender's log";
 
+interface Extension {
+  message: string;
+  fields: string[];
+  purpose: string;
+  /** The decision, or the page in docs/development, that explains the fields. */
+  decision?: number;
+  page?: string;
+}
+
 /**
  * Fields that Holdfast adds to Apache Kafka's inter-node protocol. No Kafka release uses their
  * tags.
  */
-export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: string; decision?: number }[] = [
+export const EXTENSIONS: readonly Extension[] = [
   {
     message: "AlterPartition",
     fields: ["Request.successors"],
@@ -27,7 +36,7 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     message: "ApiVersions",
     fields: ["Request.linkReport", "Request.padding", "Response.linkReport", "Response.padding"],
     purpose: "finding broken links, and nodes with another history",
-    decision: 84,
+    page: "failure-detection.md#broken-links",
   },
   {
     message: "ApiVersions",
@@ -39,20 +48,25 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     message: "BeginQuorumEpoch",
     fields: ["Request.relayFor", "Request.relayed", "Response.relayed"],
     purpose: "relaying the quorum's requests to a voter that nobody can connect to",
-    decision: 84,
+    page: "failure-detection.md#broken-links",
   },
-  { message: "BeginQuorumEpoch", fields: ["Request.voterView"], purpose: VOTER_VIEW, decision: 37 },
+  {
+    message: "BeginQuorumEpoch",
+    fields: ["Request.voterView"],
+    purpose: VOTER_VIEW,
+    page: "elections.md#a-voters-vote",
+  },
   {
     message: "BrokerHeartbeat",
     fields: ["Request.silentBrokers"],
     purpose: "brokers that do not respond to the sender",
-    decision: 20,
+    page: "failure-detection.md",
   },
   {
     message: "BrokerHeartbeat",
     fields: ["Request.replicaReports"],
     purpose: "what the sender's leaderless replicas contain",
-    decision: 36,
+    page: "elections.md#a-partitions-leader",
   },
   {
     message: "BrokerHeartbeat",
@@ -70,7 +84,6 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     message: "BrokerHeartbeat",
     fields: ["Request.fileDefaults"],
     purpose: "protecting topics",
-    decision: 71,
   },
   {
     message: "BrokerHeartbeat",
@@ -121,7 +134,7 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     message: "DescribeCluster",
     fields: ["Request.probeDisks", "Response.diskLatencyMs"],
     purpose: "comparing disks",
-    decision: 59,
+    page: "failure-detection.md#hung-and-slow-disks",
   },
   {
     message: "DescribeCluster",
@@ -187,12 +200,12 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     fields: ["Request.includeInFlight", "Response.inFlight"],
     purpose: "the locks of a share group's records",
   },
-  { message: "EndQuorumEpoch", fields: ["Request.voterView"], purpose: VOTER_VIEW, decision: 37 },
+  { message: "EndQuorumEpoch", fields: ["Request.voterView"], purpose: VOTER_VIEW, page: "elections.md#a-voters-vote" },
   {
     message: "Envelope",
     fields: ["Request.identity", "Request.repeatedData"],
     purpose: "applying a forwarded change at most once",
-    decision: 56,
+    decision: 91,
   },
   {
     message: "Fetch",
@@ -230,28 +243,37 @@ export const EXTENSIONS: readonly { message: string; fields: string[]; purpose: 
     decision: 93,
   },
   { message: "Fetch", fields: ["Response.kept"], purpose: "removed records that a follower must keep", decision: 70 },
-  { message: "Fetch", fields: ["Request.voterView"], purpose: VOTER_VIEW, decision: 37 },
+  { message: "Fetch", fields: ["Request.voterView"], purpose: VOTER_VIEW, page: "elections.md#a-voters-vote" },
   { message: "Fetch", fields: ["Request.voterReport"], purpose: "a voter's clock and configs", decision: 51 },
   {
     message: "Fetch",
     fields: ["Response.knownDirectoryId"],
     purpose: "the disk that a voter joined with",
-    decision: 66,
+    page: "elections.md#a-replaced-disk",
   },
   {
     message: "ListOffsets",
     fields: ["Response.mayHideCommitted"],
     purpose: "whether a read from the last survivor is complete",
-    decision: 102,
   },
   { message: "RequestHeader", fields: [".stamp"], purpose: "recognizing a late or repeated request", decision: 91 },
-  { message: "Vote", fields: ["Response.voterLog"], purpose: "the end of the responding voter's log", decision: 37 },
-  { message: "Vote", fields: ["Request.voterView", "Response.voterView"], purpose: VOTER_VIEW, decision: 37 },
+  {
+    message: "Vote",
+    fields: ["Response.voterLog"],
+    purpose: "the end of the responding voter's log",
+    page: "elections.md#a-voters-vote",
+  },
+  {
+    message: "Vote",
+    fields: ["Request.voterView", "Response.voterView"],
+    purpose: VOTER_VIEW,
+    page: "elections.md#a-voters-vote",
+  },
   {
     message: "Vote",
     fields: ["Request.knownDirectoryId", "Response.knownDirectoryId"],
     purpose: "the disk that a voter joined with",
-    decision: 66,
+    page: "elections.md#a-replaced-disk",
   },
 ];
 

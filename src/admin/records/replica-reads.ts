@@ -50,6 +50,11 @@ export interface ReplicaReadOptions {
 /**
  * A view of the cluster in which a replica leads each partition of `topic` whose leader is missing or silent.
  * Readers get that replica's records up to its own high watermark.
+ *
+ * An isolated broker sends ordinary clients away, because they could not notice that its records are outdated. A person
+ * can be told so. Therefore `consume` and the console choose the replica themselves, with Kafka's replica id −2, for
+ * which the broker applies the consumer's rights and isolation level. `consume` first waits for a failover, so that an
+ * ordinary restart gives no script an incomplete result.
  */
 export class ReplicaReads implements RecordSource {
   readonly runtime: ClientRuntime;

@@ -1,4 +1,7 @@
 // Recognizes a program's writes in the bytes that it sends, in any protocol.
+// A parser for each protocol would cover few databases. So a write is a request that contains the id of a current
+// record, which health checks and an outbox's polling do not. Patterns for common protocols apply only if no request
+// has ever had an id. PostgreSQL's clients ask for TLS by default, which is declined because it would hide the ids.
 
 const LIKELY_WRITES: readonly RegExp[] = [
   /\b(insert\s+into|update\s+\S+\s+set|delete\s+from|merge\s+into)\b/i,

@@ -64,7 +64,10 @@ export class HoldfastEngine implements Engine {
   }
 }
 
-/** Temporary data need not survive a power failure. */
+/**
+ * Temporary data need not survive a power failure, which ends the whole cluster anyway. On a busy disk, syncs would
+ * take most of the time that it takes to create a topic or elect a leader.
+ */
 function durabilityProperties({ ephemeral }: ClusterPlan): Record<string, string> {
   return { "holdfast.ack.after": ephemeral ? "write" : "fsync", "holdfast.sync": ephemeral ? "false" : "true" };
 }

@@ -32,7 +32,13 @@ const ECDSA_WITH_SHA256 = [0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02];
 const SERVER_AUTH = [0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01];
 const CLIENT_AUTH = [0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x02];
 
-/** The certificate authority of test clusters, and of the Helm chart, whose hook loads it from the image. */
+/**
+ * The certificate authority of test clusters, and of the Helm chart, whose hook loads it from the image.
+ *
+ * It writes DER itself, because Node cannot create certificates, `node-forge` signs only with RSA, and the other
+ * packages add megabytes of cryptography that Node has. It is meant only for certificates that a cluster's own clients
+ * trust.
+ */
 export class CertificateAuthority {
   /** The authority's own PEM certificate, which clients must trust. */
   readonly certificate: string;

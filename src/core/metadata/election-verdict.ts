@@ -1,5 +1,6 @@
-// Who leads a partition whose eligible replicas are all absent or unverified (decision 75). A holder is a replica that
-// has had every committed record. Only one disk may be bad, so one of any two holders still has them all.
+// Who leads a partition whose eligible replicas are all absent or unverified (docs/development/elections.md). A holder
+// is a replica that has had every committed record. Only one disk may be bad, so one of any two holders still has them
+// all.
 import type { PartitionImage } from "./image.ts";
 import { isEligible } from "./partition.ts";
 

@@ -1,4 +1,7 @@
-// A protected topic rejects every request that would delete it or shorten what it keeps (decision 71).
+// A protected topic rejects every request that would delete it or shorten what it keeps. Protection is a topic config,
+// so that every tool can set it, and snapshots and backups carry it. It guards against mistakes, not against a user
+// with AlterConfigs. Only the value `false` lifts it, because deployment tools remove every config that they were not
+// given.
 
 import { ErrorCode } from "../protocol/errors.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Holdfast's own field in the requests of a dynamic quorum: what the sender's metadata log says about the voters
- * (decision 37).
+ * (docs/development/elections.md).
  */
 import { array, bool, int32, int64, string, uint16, uuid } from "./schema.ts";
 

@@ -340,7 +340,8 @@ export class Quorum {
    * Returns whether the candidate gets the pre-vote. Pre-votes are not binding, but two candidates
    * that both have enough pre-votes would compete, and each lost round costs several disk syncs. So
    * only one candidate at a time gets pre-votes. If two candidates request pre-votes from each
-   * other, the candidate with the lower id continues.
+   * other, the one with the longer log continues, or else the one with the lower id. KRaft allows a
+   * voter all this, so Apache Kafka's nodes in the same quorum notice no difference.
    */
   private preVote(candidate: ReplicaKey, isUpToDate: boolean, hasLongerLog: boolean, nowMs: number): boolean {
     const { state } = this;

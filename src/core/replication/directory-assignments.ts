@@ -23,6 +23,10 @@ interface AssignmentsOwner extends ReplicaContext {
 /**
  * Reports a replica's log directory to the controller if it differs from the directory in the
  * metadata (KIP-858). Sends one request at a time.
+ *
+ * A damaged replica is assigned to the directory LOST, which removes it from the ISR and ELR. A starting broker does
+ * that before it asks to be unfenced, or the replica could be elected. Registering without the previous broker epoch
+ * would also prevent that, but one flipped bit would then cost the broker its place in every partition.
  */
 export class DirectoryAssignments implements TurnTask, TimerTask, CallHandler<AssignReplicasToDirs> {
   private readonly manager: AssignmentsOwner;

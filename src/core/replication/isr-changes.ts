@@ -35,6 +35,9 @@ export function expandIsr(partition: Partition, replica: RemoteReplica, log: Log
 /**
  * Returns whether a follower is about to join the ISR. The high watermark waits for such a
  * follower, because otherwise the follower might never reach it.
+ *
+ * In Apache Kafka, any follower counts that was in sync within `replica.lag.time.max.ms`. Here, one that has left the
+ * ISR or restarted must first catch up again, because all acknowledgements would wait while it does.
  */
 export function isAboutToJoin(partition: Partition, replica: RemoteReplica, log: Log): boolean {
   const { manager, recoveryState } = partition;

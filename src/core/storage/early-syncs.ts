@@ -12,6 +12,9 @@ type Syncer = { readonly isIdle: boolean };
  * is waiting for the sync. When a file system commits, it writes all pending data, which delays
  * other writers. Small, frequent syncs go unnoticed, but syncing half a minute's data would block
  * writers for a second.
+ *
+ * They also keep crash recovery short. On a slow disk, the limit on their share of the time makes them rarer and
+ * larger.
  */
 export class EarlySyncs {
   private readonly clock: Clock;

@@ -19,6 +19,9 @@ export interface SyncerOwner extends LocalLog {
  * commit). Before `flushedOffset` passes a rolled segment, that segment's indexes and the producer
  * snapshot are synced too. For a new file, the directory is synced as well, and an announced batch waits for
  * its announcement.
+ *
+ * A leader could postpone each sync until a follower fetches the records. Large writes would be a tenth faster, but
+ * have longer tails.
  */
 export class LogSyncer implements DiskCompletion {
   /** Called once, when the next segment has been synced. */

@@ -8,7 +8,12 @@ import type { Span } from "./remote-segments.ts";
 /** Time for which a check also serves the next local segments of the same copy, in ms. */
 const VALID_MS = 600_000;
 
-/** Reads a whole remote segment as a consumer would, before a replica deletes its own copy of the records. */
+/**
+ * Reads a whole remote segment as a consumer would, before a replica deletes its own copy of the records.
+ *
+ * The upload may be months old by then. One read by the leader would be cheaper, but a follower cannot know that it
+ * happened, and may delete days later. So each replica reads each segment, outside the fetch quota.
+ */
 export class CopyCheck {
   private readonly reader: RemoteReader;
   private readonly log: Log;

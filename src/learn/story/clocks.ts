@@ -14,7 +14,12 @@ export interface BrokerTime {
   readonly clock: string;
 }
 
-/** The clocks of the brokers, and how far apart they may be, according to `clock` events. */
+/**
+ * The clocks of the brokers, and how far apart they may be, according to `clock` events.
+ *
+ * Two timestamps give a duration only if they come from one clock, and nobody knows how far apart wall clocks are. So a
+ * duration across clocks is a pair of guaranteed bounds. Their midpoint only orders events, and is never shown.
+ */
 export class Clocks {
   private readonly current = new Map<number, string>();
   private readonly samples = new Map<string, ClockSample[]>();

@@ -22,6 +22,11 @@ export interface RouteResponse {
  * determine everything that happens. A query would change later events, because the brokers consume
  * random numbers while handling its requests. Queries therefore go to a separate world that has
  * played the same script.
+ *
+ * Separate random numbers for queries would not do, because their requests share turns and connections with all others.
+ * To keep a run repeatable, a command runs after all events of its microsecond, which no other command shares. Pending
+ * promise callbacks run after each event that reaches the routes. And nothing between a command and the brokers may
+ * wait for the outside, such as a request body, a codec that is being loaded, or a real clock.
  */
 export class TabWorld {
   readonly seed: number;

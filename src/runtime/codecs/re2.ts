@@ -4,8 +4,10 @@ import type { Pattern, Patterns } from "../../core/ports/index.ts";
 const require = createRequire(import.meta.url);
 
 /**
- * Implements regular expressions with a JavaScript port of RE2 (decision 30). The library is loaded
- * on first use, because few clusters have consumers that subscribe to a pattern.
+ * Implements regular expressions with a JavaScript port of RE2. Kafka specifies RE2's syntax, and JavaScript's own
+ * engine can backtrack for so long that one client could block a broker. The native packages download a binary when
+ * they are installed. The library is loaded on first use, because few clusters have consumers that subscribe to a
+ * pattern.
  */
 export const RE2: Patterns = {
   compile(expression): Pattern | string {

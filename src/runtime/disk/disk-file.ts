@@ -175,7 +175,7 @@ export class NodeFile implements DiskFile {
   /**
    * Closes the descriptor. Errors from close(2) can be ignored, because unsynced data is not
    * guaranteed to be durable. Durability comes from syncing the file through another descriptor,
-   * which covers all earlier writes and reports their errors (decision 21).
+   * which covers all earlier writes and reports their errors.
    */
   private closeDescriptor(): void {
     const { descriptors } = this;

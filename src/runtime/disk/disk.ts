@@ -52,7 +52,8 @@ export class NodeDisk implements Disk {
   /**
    * If `loop` is given, small writes complete within the current event loop turn. Otherwise all
    * writes use the thread pool. While `needsSync` returns false, data does not need to survive a
-   * machine crash, so syncs complete immediately.
+   * machine crash, so syncs complete immediately. A later change applies only to files that are
+   * created afterwards, because the directory entries of earlier ones may not be on disk.
    */
   constructor(loop: NodeLoop | null = null, needsSync: () => boolean = () => true, logger: Logger | null = null) {
     this.logger = logger;

@@ -12,6 +12,9 @@ let addon: LockAddon | null = null;
  * Locks a file on Linux, and returns false if it is locked already. The lock belongs to the open file (`F_OFD_SETLK`),
  * so it outlasts other descriptors of the file, and conflicts with Java's. Throws if the addon cannot be loaded, or the
  * file system has no locks.
+ *
+ * Only the kernel can lock against containers that share a volume, because they share neither sockets nor process ids.
+ * A lease would delay the successor of a killed node, and would not stop a paused one.
  */
 export function tryLockFile(fd: number): boolean {
   addon ??= loadAddon();
@@ -25,7 +28,11 @@ export function tryLockFile(fd: number): boolean {
   }
 }
 
-/** See docs/decisions/0072-lock-directories-in-the-kernel.md for why this does not use the package's own loader. */
+/**
+ * Loads the addon, whose binaries the build copies. The package's own loader takes longer than the addon, and refuses
+ * Alpine, although the binaries link against musl too. Releases from 1.5.5 on import `fcntl64`, which musl lacks
+ * (`readelf --dyn-syms` shows that), so the version is fixed.
+ */
 function loadAddon(): LockAddon {
   const module = { exports: {} };
   const path = RUNS_FROM_SOURCES

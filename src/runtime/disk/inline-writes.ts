@@ -27,6 +27,8 @@ const POOL_ONLY_MS = 250;
  * waking the thread pool costs several times as much as copying into the cache, and the result
  * arrives a turn later. After several slow writes, writes temporarily use the thread pool to avoid
  * blocking on the disk. Completions are reported at the end of the turn.
+ *
+ * The price is that a full page cache blocks the event loop, for at most two writes before the pool takes over.
  */
 export class InlineWrites implements TurnTask {
   private readonly loop: NodeLoop;

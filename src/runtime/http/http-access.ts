@@ -50,7 +50,12 @@ export interface AccessOptions {
   hasStarted(): boolean;
 }
 
-/** Decides who may learn more from a node's HTTP port than the status of its health checks. */
+/**
+ * Decides who may learn more from a node's HTTP port than the status of its health checks.
+ *
+ * Strangers do not even get the series without names, because those show when a cluster is weak. The rights of
+ * `User:ANONYMOUS` do not count, because it is often a super user for the sake of a plaintext listener between nodes.
+ */
 export class HttpAccess {
   private readonly scope: ServerScope;
   private readonly options: AccessOptions;

@@ -9,7 +9,12 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 /** `json` writes one JSON object per line; `text` is human-readable. */
 export type LogFormat = "json" | "text";
 
-/** Formats log lines and passes them to a sink, which buffers them. */
+/**
+ * Formats log lines and passes them to a sink, which buffers them.
+ *
+ * A library such as pino would add about 25 ms to each broker's start, and we need only two formats, levels that can
+ * change at run time, and a sink that never blocks. There are no transports, so log shippers read standard error.
+ */
 export class NodeLogger implements Logger {
   private readonly sink: LogSink;
   private readonly format: LogFormat;

@@ -50,8 +50,8 @@ export class LossRecovery {
 
 /**
  * Returns whether a partition without a leader is in the one wait that needs an operator although no disk is damaged:
- * its only holder is not eligible, and another replica has a later epoch (decision 75). `lastEpochOf` returns null for
- * a broker that does not serve.
+ * its only holder is not eligible, and another replica has a later epoch (docs/reliability.md). `lastEpochOf` returns
+ * null for a broker that does not serve.
  */
 export function waitsForChoice(
   { replicas, isr, elr, lastKnownElr }: Pick<PartitionImage, "replicas" | "isr" | "elr" | "lastKnownElr">,

@@ -1,6 +1,8 @@
 {{/*
 The files from which a broker starts. They are annotations of its pod, so that it keeps those of its own revision
-whatever an upgrade or a rollback does to other objects.
+whatever an upgrade or a rollback does to other objects. With one ConfigMap, a wrong value would reach every pod at its
+next restart, and Helm deletes a ConfigMap that is named after its content while pods still need it. Only a seed can
+exceed the 256 KiB of annotations, so it has such a ConfigMap. A deleted pod still gets the newest revision.
 */}}
 {{- define "holdfast.brokerFiles" -}}
 server.properties: {{ include "holdfast.serverProperties" . | toJson }}

@@ -116,7 +116,8 @@ export function Copy({ text, label }: { text: string; label?: string }) {
 
 /**
  * Renders a native modal dialog. The dialog focuses its first field, traps the keyboard focus and
- * closes on Escape. On closing, the focus returns to the previously focused element.
+ * closes on Escape. On closing, the focus returns to the previously focused element. Libraries such as
+ * Radix add style elements to the page, which its content security policy forbids.
  */
 export function Dialog({ title, onClose, children }: { title: string; onClose(): void; children: ReactNode }) {
   const dialog = useRef<HTMLDialogElement>(null);

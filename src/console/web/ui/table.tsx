@@ -64,7 +64,11 @@ interface TableProps<T> {
 const MAX_FULL_TABLE_ROWS = 120;
 const ROW_PX = 40;
 
-/** Renders a native table. In a long table, the rows scroll while the header stays in place. */
+/**
+ * Renders a native table. In a long table, the rows scroll while the header stays in place.
+ *
+ * It needs no table library, because tables are sorted by one column at most, and none is grouped.
+ */
 export function Table<T>(props: TableProps<T>) {
   const { label, columns, rows: given, isStacked, rowKey, rowProps, sections, sort, onSort, onVisible } = props;
   const rows = useMemo(() => {

@@ -4,6 +4,11 @@ import type { Problems } from "../problems.ts";
 import { usesSasl, usesTls } from "./login-settings.ts";
 import { listenersByStrength } from "./registry-listener.ts";
 
+/**
+ * A token that opens only the metrics. A user's login would not work on a node without a quorum, which knows no users,
+ * or on a controller without a listener for passwords. It would also need Describe on the topic `*`, and with
+ * `allow.everyone.if.no.acl.found=true`, that one ACL would close every topic to everybody else.
+ */
 export const METRICS_TOKEN = "holdfast.metrics.token";
 const TOKEN = /^[\w.~+/=-]{16,}$/;
 

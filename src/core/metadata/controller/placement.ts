@@ -59,6 +59,9 @@ export interface NewPartitions {
 /**
  * Like `placeReplicas`, but the result depends only on the arguments, and not on other topics or on the time of the
  * call (`holdfast.placement`). Tests rely on the results, so they must stay the same in later releases.
+ *
+ * A counter would spread a few topics more evenly, but it depends on the order of creation, which differs when a failed
+ * test is repeated alone. A name needs no state. The price is that two topics may share a leader.
  */
 export function placeRepeatably(
   placement: number,

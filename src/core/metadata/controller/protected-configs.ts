@@ -14,6 +14,10 @@ const { topic: TOPIC, broker: BROKER } = ConfigResource;
 /**
  * Checks the config changes of one request against the protected topics. Each resource is judged after those before it,
  * because two changes can be harmless alone: one deletes a topic's override, and the other lowers the default.
+ *
+ * It compares what a topic keeps on each broker before and after the change, so a longer retention needs no lifting.
+ * That uses the defaults that the brokers report from their files, because a separate controller's file usually has
+ * none. Lifting the protection counts only for later requests, because one wrong file could also shorten the retention.
  */
 export class ProtectedConfigs {
   private readonly scope: HandlerScope;

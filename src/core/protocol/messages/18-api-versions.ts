@@ -20,7 +20,7 @@ export const TOOL_CLIENT_ID = "holdfast-cli";
 /** The fields with which a node introduces itself. */
 export const OWN_CLIENT = { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: "0" } as const;
 
-/** Holdfast's own: what a node knows about its links (decision 84). */
+/** Holdfast's own: what a node knows about its links (see `LinkWatch`). */
 const LINK_REPORT = {
   clusterId: string("3+"),
   nodeId: int32("3+"),

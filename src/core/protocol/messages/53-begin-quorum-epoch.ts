@@ -6,7 +6,7 @@
  *   nodeEndpoints (tagged)
  *
  * `relayFor` and `relayed` are Holdfast extensions. With them and without topics, a voter that nobody can connect to
- * asks for the receiver's next request to it, and delivers its response to the previous one (decision 84).
+ * asks for the receiver's next request to it, and delivers its response to the previous one (see `LinkWatch`).
  * `voterView` is as in Vote.
  */
 import { array, bytes, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.ts";

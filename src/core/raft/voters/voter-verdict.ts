@@ -1,6 +1,6 @@
-// What a node may do in the quorum, given that its files may be outdated (decision 37). Two rules stand behind these
-// tables. Such a node does not trust the voters in its files. And a majority that agrees never gives way to a node with
-// another history, unless an operator has rebuilt the quorum on that node.
+// What a node may do in the quorum, given that its files may be outdated (docs/development/elections.md). Two rules
+// stand behind these tables. Such a node does not trust the voters in its files. And a majority that agrees never gives
+// way to a node with another history, unless an operator has rebuilt the quorum on that node.
 import type { ReplicaKey, VoterSet } from "./voter-set.ts";
 
 /** The end of a metadata log: the epoch of its last batch, and its end offset. */

@@ -12,6 +12,10 @@ type Fetchers = Map<number, ReplicaFetcher>;
 /**
  * Assigns partitions to fetchers, with one fetcher per leader (Kafka: ReplicaFetcherManager). On a narrow link, replicas
  * that are catching up get a second one, so that producers do not wait behind their responses.
+ *
+ * On a wide link they stay, because the shared fetch also limits their use of the processor and the disk. Internal
+ * topics have no fetcher of their own: with smaller socket reads, that would double a share group's rate beside a
+ * saturating producer, but cost the producer 10 to 15 %.
  */
 export class ReplicaFetchers {
   private readonly manager: FetcherOwner;

@@ -6,8 +6,11 @@ const MIN_APPENDS = 8;
 const HIGH_WATERMARK_WAIT_MS = 5;
 
 /**
- * Tells whether records keep arriving in a partition. If so, followers get the high watermark with
- * the next records, which halves their fetches (see docs/decisions/0050).
+ * Tells whether records keep arriving in a partition. If so, followers get the high watermark with the next records,
+ * which halves their fetches. Acknowledgements and the leader's consumers never wait for that.
+ *
+ * The price is that the followers of a dead leader may not know that its last 5 ms of records are committed. Until a
+ * new leader has committed these again, consumers cannot read them, and no follower can be a witness for them.
  */
 export class AppendStreak {
   private count = 0;

@@ -60,6 +60,9 @@ const RETRIED_ERRORS: ReadonlySet<number> = new Set([
  * A producer may also have batches in flight to the previous leader, on another connection.
  * Therefore, a new leader rejects an unknown producer once if its first batch does not start with
  * sequence 0. After that, the producer sends its batches in order.
+ *
+ * Requiring sequence 0 from every unknown producer would be simpler, but a librdkafka producer would then fail for good
+ * once its topic was deleted and created again.
  */
 export class RejectedBatches {
   private readonly rejections = new Map<string, Rejection>();
@@ -87,7 +90,11 @@ export class RejectedBatches {
     return isLater;
   }
 
-  /** Returns the error for a batch that leaves a gap. Behind one that will be retried, it is that one's error. */
+  /**
+   * Returns the error for a batch that leaves a gap. Behind one that will be retried, it is that one's error, because
+   * after OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka resends all open batches under a new epoch. That duplicates a batch
+   * that the previous leader has appended (https://github.com/confluentinc/librdkafka/issues/4953).
+   */
   errorForGap(part: SentBatch): number {
     const { epoch, latest } = this.rejections.get(rejectionKey(part)) ?? {};
     const isBehind = latest && epoch === part.producerEpoch && isLaterSequence(part.baseSequence, latest.sequence);

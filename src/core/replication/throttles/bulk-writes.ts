@@ -14,6 +14,14 @@ export interface WrittenPartition {
 /**
  * Tells which partitions give way to their neighbours in a follower's fetch. An acknowledgement waits for about two
  * responses to be sent and synced, so these are kept small while others than the bulk producers wait for them.
+ *
+ * The bulk partitions then share a quarter of each response, in turns. An eighth shortens the others' tail by another
+ * quarter, but costs the bulk producer 15 % more. Requests count, not batches, because a producer with keys sends small
+ * batches. Offset commits and share state profit from the rule, but do not trigger it, which would gain only a sixth.
+ *
+ * A batch is never divided, so batches of a megabyte gain little, and so does a quiet topic that shares the bulk
+ * producer's requests. Between distant brokers, the round trip limits bulk writes four times sooner, unless
+ * `replica.fetch.response.max.bytes` is raised.
  */
 export class BulkWrites {
   private neighboursUntilMs: number = Number.NEGATIVE_INFINITY;

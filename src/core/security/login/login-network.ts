@@ -18,6 +18,9 @@ export interface PeerSecurity {
 /**
  * A network whose outgoing connections complete TLS setup and authentication before they are
  * reported as open. Callers can therefore treat secured and plaintext listeners alike.
+ *
+ * So no caller can omit the login by mistake. The price is that re-authentication (KIP-368) must pick its responses out
+ * of all others, because the protocol's sessions above it know nothing of logins.
  */
 export class LoginNetwork implements Network {
   private readonly inner: Network;

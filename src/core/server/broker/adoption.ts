@@ -40,6 +40,10 @@ export function wouldExpireMuch(segments: readonly AgedSegment[], limits: SizeAn
 /**
  * Holds retention if a broker's configs would expire much of the data that it has taken over from Apache Kafka,
  * because a config may have been left behind. Nothing expires on this broker until that is decided.
+ *
+ * A majority cannot outvote a config that is missing on every node. The check needs the metadata, so `holdfast.version`
+ * says that it is still due. It holds a cluster that was stopped for long without need. It sees only local segments, so
+ * it misses a lost `offsets.retention.minutes`, and a default that turns compaction on.
  */
 export class Adoption {
   private readonly ports: Ports;

@@ -12,7 +12,12 @@ export const TOPIC_WAIT_MS = 1000;
 export const ANY_BROKER = Symbol("any broker");
 type Missing = string | typeof ANY_BROKER;
 
-/** Requests that wait until recently requested topics exist, or until a broker is unfenced. */
+/**
+ * Requests that wait until recently requested topics exist, or until a broker is unfenced.
+ *
+ * Apache Kafka responds with an error instead. Clients then pause for longer than the creation takes (Java 100 ms,
+ * kafkajs 300 ms), and a test suite would pay for that with each new cluster.
+ */
 export class TopicWaits {
   private readonly loop: Loop;
   private readonly timers: Timers;

@@ -25,6 +25,10 @@ interface BrokerProgress {
  * reports their high watermark in its next fetch (KIP-1166).
  *
  * A broker that caused a wait to time out is not waited for again until it has caught up.
+ *
+ * Tests create a topic, user or ACL and use it in the next line, which on Apache Kafka fails now and then on a busy
+ * machine. The wait costs an admin request one round trip. It does not cover changes that the cluster makes by itself,
+ * or requests that are sent directly to a controller.
  */
 export class MetadataPropagation implements HighWatermarkListener {
   private readonly timers: Timers;

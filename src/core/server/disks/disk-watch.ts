@@ -35,8 +35,9 @@ export interface DiskWatchHost {
 }
 
 /**
- * Makes a node step aside while its disk hangs, or is far slower than its peers' (decision 59).
- * A slow operation starts rounds, in each of which this node and its peers probe their disks.
+ * Makes a node step aside while its disk hangs, or is far slower than its peers'
+ * (docs/development/failure-detection.md). A slow operation starts rounds, in each of which this node and its peers
+ * probe their disks.
  */
 export class DiskWatch implements TimerTask {
   /** What is wrong with a disk, even if the node cannot step aside; null if nothing is. */

@@ -39,9 +39,10 @@ export interface LinkWatchHost {
 }
 
 /**
- * Finds broken links between running nodes, and makes this node step aside if they are its own (decision 84). Every
- * node probes the voters' controller ports, and a broker also the other brokers' replication ports. Both the request
- * and the response report the sender's failing probes, so a node also learns who cannot reach it.
+ * Finds broken links between running nodes, and makes this node step aside if they are its own. Every node probes the
+ * voters' controller ports, and a broker also the other brokers' replication ports. Both the request and the response
+ * report the sender's failing probes, so a node also learns who cannot reach it. See
+ * docs/development/failure-detection.md.
  */
 export class LinkWatch implements TimerTask, LinkProbeOwner {
   readonly otherHistories: OtherHistories = new OtherHistories((id) => this.isPeer(id));

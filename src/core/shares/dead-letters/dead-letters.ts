@@ -42,6 +42,10 @@ interface Queue {
  * Writes a dead letter for each record that a share group gives up (KIP-1191; Kafka: ShareGroupDLQManager). It retries
  * as long as this broker leads the record's partition. The next leader finds the record archiving, and starts again,
  * so a dead letter can be written twice.
+ *
+ * Apache Kafka gives up after five attempts, so a short outage loses the only trace of a failed job. The price of our
+ * way is that a long outage stops the group, once it is `share.partition.max.record.locks` beyond the waiting record.
+ * Changing or removing `errors.deadletterqueue.topic.name` ends that wait.
  */
 export class DeadLetters {
   private readonly ports: Ports;

@@ -58,6 +58,9 @@ export interface CompactionResult {
  * by group without superseded records, and swaps each group in. A worker thread processes large
  * batches. If the log is truncated, closed or deleted, the cleaning is aborted, but completed swaps
  * are not undone.
+ *
+ * An aborted cleaning deletes its files before the log is truncated, so that a restart cannot bring back the truncated
+ * records. If the old segments have already left the log, the swap is completed first.
  */
 export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, TimerTask {
   readonly log: Log;

@@ -49,6 +49,8 @@ export interface OffsetMapLimits {
  * with a random seed, so it takes 24 bytes, regardless of its length. A small map doubles. A larger
  * one moves into the buffer in one step, because the tables that it would outgrow are freed only
  * when all threads have collected their garbage.
+ *
+ * The hash need not be cryptographic, because anyone who could make two keys collide can also write tombstones.
  */
 export class OffsetMap {
   /** Memory of the map, which is replaced when the map grows. */

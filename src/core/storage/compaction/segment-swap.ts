@@ -25,7 +25,8 @@ export interface SwapOwner {
  * 4. The suffix `.swap` is removed, and the directory is synced.
  *
  * The names and the order are the same as in Kafka, so Apache Kafka and Holdfast can each complete
- * a swap that the other started. Apache Kafka does not sync between the steps.
+ * a swap that the other started. Apache Kafka does not sync between the steps, and instead detects
+ * overlapping segments at startup. The syncs cost a few milliseconds per segment, in the background.
  */
 export class SegmentSwap implements DiskCompletion {
   /** Whether the old segments were removed from the log. If so, the swap must be completed. */

@@ -34,6 +34,8 @@ const CHECKED_BYTES = 4194304;
 /**
  * Reads the batches of a complete segment and checks their CRCs. Each turn handles one piece, and a
  * very large batch takes several turns.
+ *
+ * Compaction needs that check, because a new CRC over corrupt bytes would make them look valid.
  */
 export class SegmentWalk implements DiskReadCompletion, TimerTask {
   private readonly log: Log;

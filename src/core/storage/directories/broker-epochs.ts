@@ -1,7 +1,15 @@
 import type { LogContext } from "../log-context.ts";
 import type { LogDirectory } from "./log-directory.ts";
 
-/** Notes the broker's epoch in its directories, so that the next run can tell the controller that it has lost nothing. */
+/**
+ * Notes the broker's epoch in its directories, so that the next run can tell the controller that it has lost nothing.
+ *
+ * Apache Kafka sends the previous epoch (KIP-966) only after a clean stop, so a killed broker leaves the ISR and ELR
+ * although the page cache has all its writes. We also send it if the machine has not rebooted, or if every write was
+ * synced. A run that ends before it registers passes on the epoch that it found. Otherwise a broker that is started and
+ * stopped during an outage would lose its place, and a partition could wait although a complete replica runs. The epoch
+ * only keeps a replica eligible: after an unclean stop, it is still compared with another before it leads.
+ */
 export class BrokerEpochs {
   private readonly context: LogContext;
   private readonly directories: readonly LogDirectory[];

@@ -18,6 +18,11 @@ export const BROKER_EPOCH: string = OWN_FILES["broker-epoch"].name;
  * Holdfast-specific marker file that exists as long as every sync has succeeded. If it is missing
  * after an unclean shutdown, a sync failed, and the operating system may have dropped data that it
  * had reported as written.
+ *
+ * Stopping is not enough, because the kernel marks those pages as clean: the next process would read them, and its
+ * syncs would skip them. So the next start checks and rewrites the data above the recovery points. With durable
+ * acknowledgement, it does so after every kill, because the process may have died before it removed this file. A
+ * removal records the failure without disk space or a sync: a power loss that undoes it also discards those pages.
  */
 export const SYNC_MARKER_FILE: string = OWN_FILES["sync-marker"].name;
 

@@ -39,7 +39,7 @@ export class PooledFile {
 
   /**
    * Keeps the file open until its next sync, unless the process lacks descriptors. Linux may forget
-   * the write error of a closed file (decision 21).
+   * the write error of a closed file.
    */
   keepOpenUntilSync(): void {
     if (!this.isKeptOpen && this.file !== null) this.pool.keepOpen(this);
@@ -91,6 +91,11 @@ class FileSync implements DiskCompletion {
  * Limits the number of open files by closing the least recently used ones. The limit is the lower
  * of `max` and the disk's own limit. Files that are kept open count only towards the disk's limit,
  * take at most half of it, and are closed last.
+ *
+ * Files are closed without a sync, or a broker with more partitions than descriptors would need one for nearly every
+ * write. A later sync covers all earlier writes, and Linux (4.17 and later) reports their errors to it, unless it has
+ * dropped the closed file from its cache meanwhile. So journaled segments, whose sync comes late, are kept open. Where
+ * that is impossible, the other replicas protect the records, as after a power loss.
  */
 export class FilePool {
   readonly disk: Disk;

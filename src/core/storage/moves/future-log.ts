@@ -44,6 +44,10 @@ const RESERVE_MARGIN = 0.75;
  * The copy of a log in another log directory. It has the same files with the same bytes, so the
  * `Log` can continue in it. Its segments are always the first ones of the log, so Apache Kafka can
  * continue the copy too. Nothing is trusted that an earlier run has left: it is compared first.
+ *
+ * Apache Kafka appends the batches to a second log instead. With a copy, the inventory describes both folders, and
+ * waiting requests, coordinators and tiered storage keep their `Log`. Batches are not verified, because a damaged one
+ * is no worse in the copy, where reads and the scrubber find it.
  */
 export class FutureLog {
   readonly log: Log;

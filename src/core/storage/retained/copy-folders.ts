@@ -30,6 +30,10 @@ export interface Cause {
 }
 
 export const CUT_TAIL: Cause = { kind: "cut-tail", reason: "cut from the end of the log, and kept as a precaution" };
+/**
+ * The log of a removed replica that no new replica replaces, or that is tiered. It is kept because nobody has checked
+ * the remaining copies: reading them first would make a move take hours, and Apache Kafka's tool would not wait.
+ */
 export const MOVED: Cause = { kind: "spare", reason: "a spare copy, kept after the partition was moved" };
 
 type Description = Cause & Pick<StoredCopy, "topicId" | "fromOffset" | "toOffset" | "timeMs" | "purgedMs">;

@@ -30,6 +30,10 @@ interface Base {
  * Saves the remote segments of one log. A long list is saved as a delta: all changes since a base. Once
  * the deltas have cost as much as a base, the next base follows, so a change of a list of n segments
  * costs about √n of them on average.
+ *
+ * A list of 100,000 segments has over 20 MB, and is saved after each upload and before each deletion. A delta is named
+ * `VERSION.delta`, and a base has the format of any other version. A reader needs only these two objects, and a damaged
+ * delta costs only the last change. Each leader starts with a base of its own.
  */
 export class SegmentList {
   private readonly context: TierContext;
