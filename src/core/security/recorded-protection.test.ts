@@ -7,7 +7,12 @@ import { STANDARD_AUTHORIZER } from "../config/unsupported.ts";
 import { accessRulesOf } from "../metadata/access/access-rules.ts";
 import { emptyImage, type MetadataImage } from "../metadata/image.ts";
 import { describeJvmRestrictions } from "./jvm-restrictions.ts";
-import { compareProtection, compareWithSource, type SourceProtection } from "./recorded-protection.ts";
+import {
+  compareProtection,
+  compareWithSource,
+  type SourceProtection,
+  undecidedListeners,
+} from "./recorded-protection.ts";
 import { encodeSourceProtection, parseSourceProtection, protectionOf } from "./source-protection.ts";
 
 /** `listeners` has entries of NAME:PROTOCOL:PORT. The one named C is the controller's. */
@@ -79,6 +84,24 @@ test("ACLs need an authorizer, and what the metadata cannot show is a doubt", ()
   assert.match(compareProtection(configOf("A:SSL:1", "ssl.client.auth=required"), image).doubts[0], /OpenSSL's rules/);
   const mutual = configOf("A:SASL_SSL:1", "listener.name.a.ssl.client.auth=required");
   assert.match(compareProtection(mutual, image).doubts[0], /OpenSSL's rules/);
+});
+
+test("a TLS listener that Apache Kafka had is not opened to everyone by a missing ssl.client.auth", () => {
+  const undecided = (before: string, now: string, more = "") =>
+    undecidedListeners(configOf(now, more), imageOf(before)).join();
+  assert.match(undecided("A:SSL:1", "A:SSL:1"), /^The listener A would admit clients .* or to none/);
+  assert.match(undecided("A:PLAINTEXT:1 C:SSL:9", "A:PLAINTEXT:1 C:SSL:9"), /^The listener C/);
+  assert.match(
+    undecided("A:SSL:1 B:SSL:2", "A:SSL:1 B:SSL:2", "listener.name.a.ssl.client.auth=required"),
+    /^The listener B/,
+  );
+  for (const value of ["none", "requested", "required"])
+    assert.equal(undecided("A:SSL:1", "A:SSL:1", `ssl.client.auth=${value}`), "");
+  assert.equal(undecided("A:PLAINTEXT:1", "A:SSL:1"), "");
+  assert.equal(undecided("A:SSL:1", "A:SASL_SSL:1"), "");
+  const authorizer = `authorizer.class.name=${STANDARD_AUTHORIZER}\n`;
+  assert.equal(undecided("A:SSL:1", "A:SSL:1", authorizer), "");
+  assert.match(undecided("A:SSL:1", "A:SSL:1", `${authorizer}allow.everyone.if.no.acl.found=true`), /^The listener A/);
 });
 
 test("a value that Apache Kafka may have read differently is a doubt, which does not show it", () => {

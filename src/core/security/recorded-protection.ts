@@ -2,6 +2,7 @@
 import { counted } from "../base/text.ts";
 import type { ConfigFiles } from "../config/config-files.ts";
 import { environmentProperties } from "../config/environment.ts";
+import { ListenerValues } from "../config/listener-values.ts";
 import type { ListenerConfig, NodeConfig, SecurityProtocol } from "../config/node-config.ts";
 import { listenerMechanisms, usesSasl, usesTls } from "../config/security/login-settings.ts";
 import { type AccessRules, accessRulesOf, requiresLogin } from "../metadata/access/access-rules.ts";
@@ -57,6 +58,24 @@ export function compareProtection(
     losses: [...findLosses(config, image), ...describeJvmRestrictions(config, environment)],
     doubts: [...otherRules, ...openings, ...lockedOutUsers(config, image), ...findOtherReadings(config, environment)],
   };
+}
+
+/**
+ * Describes the listeners that admit everyone only because `ssl.client.auth` is missing. Apache Kafka's metadata does
+ * not show whether its TLS listeners required certificates, so the config of a first start has to say it.
+ */
+export function undecidedListeners(config: NodeConfig, { cluster }: RecordedProtection): string[] {
+  const hasOnlyTls = ({ securityProtocol: each }: ListenerConfig): boolean => usesTls(each) && !usesSasl(each);
+  const former = [cluster.brokers, cluster.controllers].flatMap((nodes) => formerListeners(nodes, config.nodeId));
+  if (!former.some(hasOnlyTls) || accessRulesOf(config).authorizer === "closed") return [];
+  const isUnset = ({ name }: ListenerConfig): boolean =>
+    !config.properties.has(new ListenerValues(config, name).nameOf("ssl.client.auth"));
+  return config.listeners
+    .filter((each) => hasOnlyTls(each) && isUnset(each))
+    .map(
+      ({ name }) =>
+        `The listener ${name} would admit clients without a certificate, because ssl.client.auth is not set. Set it as for Apache Kafka, or to none if that had no value.`,
+    );
 }
 
 /** Compares the config of a restored or promoted node with the metadata of its source. */

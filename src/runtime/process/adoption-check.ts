@@ -8,6 +8,7 @@ import {
   compareProtection,
   compareWithSource,
   type ProtectionChanges,
+  undecidedListeners,
   WEAKER_ACCESS_REMEDY,
 } from "../../core/security/recorded-protection.ts";
 import { parseSourceProtection, sourceProtectionPath } from "../../core/security/source-protection.ts";
@@ -38,15 +39,21 @@ export function isAdoption(disk: Disk, config: NodeConfig): boolean {
 
 /**
  * Throws a StartFailure if the config protects the data less than its metadata records. Call this before the node
- * starts, because its registration replaces that record. `otherLosses` are those that the metadata cannot show.
+ * starts, because its registration replaces that record. `adoption` is given for the first start on Apache Kafka's
+ * files, with the losses that the metadata cannot show.
  */
-export function requireRecordedProtection(ports: Ports, config: NodeConfig, otherLosses: readonly string[] = []): void {
+export function requireRecordedProtection(
+  ports: Ports,
+  config: NodeConfig,
+  adoption?: { readonly lostSettings: readonly string[] },
+): void {
   const image = readImage(ports, config);
   if (image === null) {
     requireNoPartitions(ports, config);
     return;
   }
   const { losses, doubts } = compareProtection(config, image, process.env);
+  const otherLosses = adoption === undefined ? [] : [...undecidedListeners(config, image), ...adoption.lostSettings];
   judge(ports, config, { losses: [...losses, ...otherLosses], doubts });
 }
 

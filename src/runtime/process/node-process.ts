@@ -123,7 +123,7 @@ export class NodeProcess {
       ...(this.permit === null ? {} : { clock: new SkippingClock(this.permit.skips) }),
     });
     if (isAdoption(this.ports.disk, this.config))
-      requireRecordedProtection(this.ports, this.config, options.lostSettings);
+      requireRecordedProtection(this.ports, this.config, { lostSettings: options.lostSettings ?? [] });
     else if (options.hasUnusedConfig) requireRecordedProtection(this.ports, this.config);
     requireSourceProtection(this.ports, this.config);
     if (options.clusterId !== undefined) {
