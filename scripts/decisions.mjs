@@ -11,11 +11,11 @@ const read = (name) => readFileSync(join(folder, name), "utf8");
 /** The decisions' numbers by subject. */
 const SUBJECTS = {
   Foundations: [1, 2, 62, 73, 74],
-  "Replication and coordinators": [6, 91, 92, 109],
+  Replication: [91, 92, 109],
   "Storage and repair": [34, 35, 55, 65],
   "Retention, compaction and the undo": [51, 70, 93],
-  "Backups and tiered storage": [41, 48, 52, 53, 98, 99, 114],
-  "Memory and speed": [25, 28, 89, 94],
+  "Backups and tiered storage": [41, 48, 53, 98, 99, 114],
+  Memory: [89, 94],
   Security: [40, 100, 101],
   "Schemas and records": [17, 29, 45, 46, 63, 64, 79],
   "Operations and health": [42, 57, 103],

@@ -15,6 +15,12 @@ import { SlicedWork } from "./sliced-work.ts";
  * Runs a coordinator as a replicated state machine (Kafka: CoordinatorRuntime). It has a shard for
  * each partition of the coordinator's internal topic that this broker leads. A shard is loaded from
  * the log when leadership begins and discarded when it ends.
+ *
+ * A shard applies a request's records to its state immediately, and responds once they are committed. Reads wait in the
+ * same queue, so no response exposes state that may still be lost. Apache Kafka instead keeps versions of the state,
+ * and reverts failed writes. We keep plain maps, and load the shard again if an append fails, which only a disk failure
+ * causes. Its waiting members then get NOT_COORDINATOR. After a timeout, the records stay in the log and in the state,
+ * because the next coordinator will find them there.
  */
 export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinator, CoordinatorObserver {
   /** Latest metadata, shared by all shards. */

@@ -1,6 +1,10 @@
 /**
  * A second thread for work that grows with the size of a client's data, such as decompressing a
  * large batch. On the event loop, this work would delay all other clients.
+ *
+ * A broker whose loop stalls is fenced, so one client's data could make it unavailable to all. Small work stays on the
+ * loop, because the handover takes about 0.1 ms. A job's result may arrive after its log was truncated or deleted, or
+ * when the broker no longer leads, so every caller must check for that.
  */
 export interface Worker {
   /**

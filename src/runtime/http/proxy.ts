@@ -64,7 +64,11 @@ function variable(environment: Environment, upperCase: string): { readonly name:
   return { name, value: environment[name]?.trim() ?? "" };
 }
 
-/** Returns whether an entry of `NO_PROXY` covers an address: as `*`, a domain, or a range of IP addresses. */
+/**
+ * Returns whether an entry of `NO_PROXY` covers an address: as `*`, a domain, or a range of IP addresses.
+ *
+ * The common package for this knows neither subdomains nor address ranges.
+ */
 function covers(entry: string, { hostname, port, protocol }: URL): boolean {
   const host = hostname.replace(/^\[|]$/g, "");
   if (entry === "*" || entry === host) return true;

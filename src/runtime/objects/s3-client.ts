@@ -35,7 +35,13 @@ export function isEtagOf(etag: string, value: string): boolean {
   return etag.replaceAll('"', "").toLowerCase() === value;
 }
 
-/** The objects of one bucket. All methods retry after transient errors, and throw an `S3Error`. */
+/**
+ * The objects of one bucket. All methods retry after transient errors, and throw an `S3Error`.
+ *
+ * Status 200 does not prove an upload, because some servers ignore checksum headers, or only echo them. An ETag that
+ * equals our MD5 does, and any other object is read back. Retries are here, so that brokers, recovery and backups
+ * cannot differ. Amazon's SDK only gets the credentials, which have many cases, while we need few requests of S3.
+ */
 export class S3Client {
   readonly settings: S3Settings;
   private readonly transport: S3Transport;

@@ -25,7 +25,12 @@ const ADVICE: Readonly<Record<SourceName, string>> = {
   instance: "Check that the instance has a role. In a container, its metadata service needs a hop limit of 2",
 };
 
-/** Gets credentials from the source that the settings name, and from no other. Throws an `S3Error`. */
+/**
+ * Gets credentials from the source that the settings name, and from no other. Throws an `S3Error`.
+ *
+ * Amazon's default chain ends at the instance metadata service, so a missing variable would silently select another
+ * identity, and send requests to an address that nobody configured.
+ */
 export async function fetchCredentials({ credentials, region, names }: S3Settings): Promise<IssuedKeys> {
   if (credentials.kind === "keys") return credentials;
   const { kind, profile } = credentials;

@@ -11,6 +11,9 @@ export const PART_BYTES = 8388608;
 /**
  * Uploads an object of a known size, in parts if it is large. A request begins only when its whole body is in
  * memory, so it has a checksum, can be repeated, and never waits for the writer.
+ *
+ * The price is a part's memory for each upload, and the parts that a killed broker leaves to a lifecycle rule. A single
+ * request would have to read a segment twice, and could not be throttled without staying open.
  */
 export class S3Upload {
   private readonly client: S3Client;

@@ -1,6 +1,12 @@
 import type { Observer } from "../../ports/index.ts";
 
-/** Reusable memory that must be released after each use. */
+/**
+ * Reusable memory that must be released after each use.
+ *
+ * V8 counts each new buffer towards its next garbage collection, which would take a third of a busy broker's time. So
+ * the memory that records arrive in is reused, but only where the code can prove that nobody needs it any more. The
+ * simulator overwrites released memory with random bytes, to find a release that comes too early.
+ */
 export interface Loan {
   readonly memory: Uint8Array;
   /**
