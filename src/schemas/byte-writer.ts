@@ -29,7 +29,7 @@ export class ByteWriter {
   }
 
   /** Discards all but the first `length` bytes of the current value. */
-  truncate(length: number): void {
+  rewind(length: number): void {
     this.at = this.start + length;
   }
 

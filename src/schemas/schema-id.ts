@@ -1,4 +1,4 @@
-import { concatBytes, writeInt32 } from "../core/base/bytes.ts";
+import { concatBytes, readUint32, writeInt32 } from "../core/base/bytes.ts";
 
 /**
  * Headers in which serializers may store the id of a key's or value's schema. Otherwise, the id
@@ -37,19 +37,19 @@ export interface DataWithSchemaId {
  */
 export function splitSchemaId(part: SchemaPart, bytes: Uint8Array, headers: Headers): DataWithSchemaId | null {
   const name = SCHEMA_HEADERS[part];
-  const header = headers.findLast((each) => each.value !== null && isNamed(each.key, name))?.value ?? null;
+  let header: Uint8Array | null = null;
+  for (const { key, value } of headers) if (value !== null && isNamed(key, name)) header = value;
   if (header === null) {
     const id = readIdOrGuid(bytes);
     if (id === null) return null;
     const body = bytes.subarray(prefixLength(id));
     return { id, inHeader: false, body, rest: NO_BYTES, problem: null };
   }
-  const about = { inHeader: true, body: bytes };
   const id = readIdOrGuid(header);
-  if (id !== null) return { ...about, id, rest: header.subarray(prefixLength(id)), problem: null };
+  if (id !== null) return { id, inHeader: true, body: bytes, rest: header.subarray(prefixLength(id)), problem: null };
   const expected = "the byte 1 and the 16 bytes of a GUID, or the byte 0 and the 4 bytes of an id";
   const problem = `The header ${name} has no valid schema id: expected ${expected}.`;
-  return { ...about, id: null, rest: NO_BYTES, problem };
+  return { id: null, inHeader: true, body: bytes, rest: NO_BYTES, problem };
 }
 
 /**
@@ -83,7 +83,7 @@ export function formatGuid(hex: string): string {
 
 function readId(bytes: Uint8Array): number | null {
   if (bytes.length < ID_END) return null;
-  const id = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(1);
+  const id = readUint32(bytes, 1);
   // Schema ids start at 1. Zero means that the data is something else, such as a small eight-byte
   // integer.
   return id === 0 ? null : id;

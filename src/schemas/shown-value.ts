@@ -12,6 +12,8 @@ export const MAX_ELEMENTS = 1_000_000;
 
 export const MAX_SCALE = 1000;
 export const MAX_DECIMAL_BYTES = 1024;
+/** The powers of ten whose product with a four-byte number is exact. */
+const EXACT_FACTORS = [1, 10, 100, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12];
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** An error in the data or its schema. */
@@ -52,10 +54,18 @@ export function toShownFloat(value: number): number | string {
 /** Returns the shortest decimal number that has the same four-byte representation. */
 export function toShownFloat32(value: number): number | string {
   for (let digits = 6; digits < 9; digits++) {
-    const shorter = Number(value.toPrecision(digits));
+    const shorter = rounded(value, digits);
     if (Object.is(Math.fround(shorter), value)) return toShownFloat(shorter);
   }
   return toShownFloat(value);
+}
+
+/** Rounds a four-byte number to significant digits. */
+function rounded(value: number, digits: number): number {
+  const size = Math.abs(value);
+  const factor = EXACT_FACTORS[digits - 1 - Math.floor(Math.log10(size))];
+  if (factor === undefined) return Number(value.toPrecision(digits));
+  return (Math.sign(value) * Math.round(size * factor)) / factor;
 }
 
 /** V8 would keep the result of `Object.create(null)` as a hash table, which is slow to fill and to print. */

@@ -70,15 +70,15 @@ test("a long value does not hang produce with a pattern that is fast for short o
 
 test("the console gives up on an Avro value whose omitted fields multiply", async (t) => {
   const url = await registryWith(t, "AVRO", { type: "array", items: avroRecord("Wide", 5000, "null") });
-  await assert.rejects(encodeField("value", `[${"{},".repeat(40_000)}{}]`, CHOICE, new SchemaRegistry(url)), TOO_SLOW);
+  await assert.rejects(encodeField("value", `[${"{},".repeat(200_000)}{}]`, CHOICE, new SchemaRegistry(url)), TOO_SLOW);
 });
 
 test("the console reports a record that is slow to decode, and lets other work run before the next", async (t) => {
-  const branches = Array.from({ length: 3000 }, (_, at) => avroRecord(`R${at}`, 0, "null"));
+  const branches = Array.from({ length: 3000 }, (_, at) => ({ type: "enum", name: `E${at}`, symbols: ["A"] }));
   const registry = new SchemaRegistry(await registryWith(t, "AVRO", { type: "array", items: branches }));
   await registry.load([{ id: 1, subject: CHOICE.subject }]);
   // A block of 2^17 items, and an empty list.
-  const bodies = [Buffer.concat([Uint8Array.of(0x80, 0x80, 0x10), new Uint8Array(2 ** 17 + 1)]), Uint8Array.of(0)];
+  const bodies = [Buffer.concat([Uint8Array.of(0x80, 0x80, 0x10), new Uint8Array(2 ** 18 + 1)]), Uint8Array.of(0)];
   const records = bodies.map((each) => recordWith(prependSchemaId(1, each)));
   const options = { ports: await recordPorts(), registry, shownBytes: 100 };
   let hasOtherWorkRun = false;

@@ -1,6 +1,6 @@
 import { counted } from "../../core/base/text.ts";
 import { ByteSource } from "../byte-source.ts";
-import { describeJson, type Json, JsonNumber, printJson } from "../json-tree.ts";
+import { describeJson, printJson } from "../json-tree.ts";
 import {
   DecodingError,
   MAX_ELEMENTS,
@@ -12,131 +12,155 @@ import {
   toShownFloat,
   toShownFloat32,
   toShownInteger,
-  toShownText,
 } from "../shown-value.ts";
-import { isObject } from "../typed-value.ts";
-import { logicalTypeOf } from "./avro-logical-types.ts";
-import { type AvroField, type AvroType, type AvroUnion, typeName } from "./avro-types.ts";
-import { decimalOf, describeAllowed, readingsOf, simpleValue } from "./avro-values.ts";
+import { isUnambiguous, outlineOf } from "./avro-branches.ts";
+import type { AvroLayout, FieldLayout } from "./avro-layout.ts";
+import { describeAllowed, simpleValue } from "./avro-values.ts";
 
-/**
- * Decodes a value. Throws a `DecodingError` if the bytes do not match the type or, if `isStrict`, its
- * logical types.
- */
-export function decodeAvro(root: AvroType, bytes: Uint8Array, isStrict = false): ShownValue {
+const BOOLEANS = [false, true];
+
+/** Decodes a value. Throws a `DecodingError` if the bytes do not match the type. */
+export function decodeAvro(root: AvroLayout, bytes: Uint8Array): ShownValue {
   // If the whole schema is `bytes`, serializers write the value without its length.
-  if (root.kind === "bytes")
-    return isStrict ? checked(root, showBytes(root, bytes), undefined) : showBytes(root, bytes);
-  const source = new ByteSource(bytes);
-  const maxElements = MAX_ELEMENTS + bytes.length;
-  let elements = 0;
-  const readBytes = (): Uint8Array => source.take(source.checkedLength(source.zigzag()));
+  if (root.kind === "bytes") return showBytes(root, bytes);
+  const reader = new AvroReader(bytes);
+  const value = reader.read(root, 0);
+  reader.requireEnd();
+  return value;
+}
 
-  function countElements(count: number): void {
-    elements += count;
-    if (elements > maxElements) throw new DecodingError(`it has more than ${maxElements} elements`);
+/** Throws a `DecodingError` if the bytes do not match the type, including its logical types. */
+export function validateAvro(root: AvroLayout, bytes: Uint8Array): void {
+  if (root.kind === "bytes") {
+    if (isRestricted(root)) requireAllowed(root, showBytes(root, bytes), undefined);
+    return;
+  }
+  const reader = new AvroReader(bytes);
+  reader.check(root, 0, undefined);
+  reader.requireEnd();
+}
+
+class AvroReader {
+  private readonly source: ByteSource;
+  private elements = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.source = new ByteSource(bytes);
   }
 
-  /** Reads the blocks of an array or map. If a block's count is negative, its size in bytes follows. */
-  function readBlocks(readElement: () => void): void {
-    for (let count = Number(source.zigzag()); count !== 0; count = Number(source.zigzag())) {
-      if (count < 0) source.zigzag();
-      countElements(Math.abs(count));
-      for (let left = Math.abs(count); left > 0; left--) readElement();
-    }
-  }
-
-  /** Reads a value that is, or is part of, the value of `field`. */
-  function read(type: AvroType, depth: number, field?: AvroField): ShownValue {
-    const value = readUnchecked(type, depth, field);
-    return isStrict ? checked(type, value, field) : value;
-  }
-
-  function readUnchecked(type: AvroType, depth: number, field: AvroField | undefined): ShownValue {
-    switch (type.kind) {
-      case "null":
-        return null;
-      case "boolean":
-        return pick([false, true], source.byte(), "booleans");
+  read(layout: AvroLayout, depth: number): ShownValue {
+    const { source } = this;
+    switch (layout.kind) {
+      case "string":
+        return source.text(this.readLength());
+      case "long":
+        return toShownInteger(source.zigzag());
       case "int": {
         const value = Number(source.zigzag());
         if (value !== (value | 0)) throw new DecodingError(`${value} is too large for an int`);
         return value;
       }
-      case "long":
-        return toShownInteger(source.zigzag());
-      case "float":
-        return toShownFloat32(source.float());
+      case "union": {
+        const branch = pick(layout.branches, source.zigzag(), "branches");
+        const value = this.read(branch, depth);
+        return isUnambiguous(layout, branch, value) ? value : { [branch.name]: value };
+      }
+      case "record": {
+        const { fields } = layout;
+        const members = newObject();
+        this.countElements(fields.length);
+        for (const field of fields) members[field.name] = this.read(field.layout, nextDepth(depth));
+        return members;
+      }
+      case "null":
+        return null;
+      case "boolean":
+        return pick(BOOLEANS, source.byte(), "booleans");
       case "double":
         return toShownFloat(source.double());
-      case "string":
-        return toShownText(readBytes());
-      case "bytes":
-        return showBytes(type, readBytes());
-      case "fixed":
-        return showBytes(type, source.take(type.size));
+      case "float":
+        return toShownFloat32(source.float());
       case "enum":
-        return pick(type.symbols, source.zigzag(), "symbols");
-      case "union": {
-        const branch = pick(type.branches, source.zigzag(), "branches");
-        const value = read(branch, depth, field);
-        return isUnambiguous(type, branch, value) ? value : { [typeName(branch)]: value };
-      }
+        return pick(layout.symbols, source.zigzag(), "symbols");
       case "array": {
         const items: ShownValue[] = [];
-        readBlocks(() => items.push(read(type.element, nextDepth(depth), field)));
+        for (let left = this.readBlockCount(); left > 0; left = left - 1 || this.readBlockCount())
+          items.push(this.read(layout.element, nextDepth(depth)));
         return items;
       }
       case "map": {
         const entries = newObject();
-        readBlocks(() => {
-          entries[toShownText(readBytes())] = read(type.element, nextDepth(depth), field);
-        });
+        for (let left = this.readBlockCount(); left > 0; left = left - 1 || this.readBlockCount())
+          entries[source.text(this.readLength())] = this.read(layout.element, nextDepth(depth));
         return entries;
       }
-      case "record": {
-        const fields = newObject();
-        countElements(type.fields.size);
-        for (const each of type.fields.values()) fields[each.name] = read(each.type, nextDepth(depth), each);
-        return fields;
-      }
+      case "bytes":
+      case "fixed":
+        return showBytes(layout, source.take(layout.size ?? this.readLength()));
     }
   }
 
-  const value = read(root, 0);
-  if (source.left > 0) throw new DecodingError(`data remains after the value (${counted(source.left, "byte")})`);
-  return value;
+  /** Checks a value that is, or is part of, the value of `field`, without building it. */
+  check(layout: AvroLayout, depth: number, field: FieldLayout | undefined): void {
+    const { source } = this;
+    const { kind } = layout;
+    if (isRestricted(layout)) requireAllowed(layout, this.read(layout, depth), field);
+    else if (kind === "string") source.skipText(this.readLength());
+    else if (kind === "long") source.zigzag();
+    else if (kind === "union") this.check(pick(layout.branches, source.zigzag(), "branches"), depth, field);
+    else if (kind === "record") {
+      this.countElements(layout.fields.length);
+      for (const each of layout.fields) this.check(each.layout, nextDepth(depth), each);
+    } else if (kind === "array" || kind === "map")
+      for (let left = this.readBlockCount(); left > 0; left = left - 1 || this.readBlockCount()) {
+        if (kind === "map") source.skipText(this.readLength());
+        this.check(layout.element, nextDepth(depth), field);
+      }
+    else if (kind === "double" || kind === "float") source.skip(kind === "float" ? 4 : 8);
+    else if (kind === "bytes" || kind === "fixed") source.skip(layout.size ?? this.readLength());
+    else this.read(layout, depth);
+  }
+
+  requireEnd(): void {
+    const { left } = this.source;
+    if (left > 0) throw new DecodingError(`data remains after the value (${counted(left, "byte")})`);
+  }
+
+  private readLength(): number {
+    return this.source.checkedLength(this.source.zigzag());
+  }
+
+  /** Returns the number of elements in the next block of an array or map; 0 after the last block. */
+  private readBlockCount(): number {
+    const count = Number(this.source.zigzag());
+    // If the count is negative, the block's size in bytes follows.
+    if (count < 0) this.source.zigzag();
+    this.countElements(Math.abs(count));
+    return Math.abs(count);
+  }
+
+  private countElements(count: number): void {
+    const max = MAX_ELEMENTS + this.source.bytes.length;
+    this.elements += count;
+    if (this.elements > max) throw new DecodingError(`it has more than ${max} elements`);
+  }
 }
 
-/** Returns the value. Throws a `DecodingError` if its logical type does not allow it, unless it is the default. */
-function checked(type: AvroType, value: ShownValue, field: AvroField | undefined): ShownValue {
-  if (logicalTypeOf(type)?.allows === undefined && decimalOf(type) === null) return value;
+/** Returns whether a logical type allows only some values of the underlying type. */
+function isRestricted({ logical, decimal }: AvroLayout): boolean {
+  return decimal !== null || logical?.allows !== undefined;
+}
+
+/** Throws a `DecodingError` if the logical type does not allow a value, unless it is the field's default. */
+function requireAllowed(layout: AvroLayout, value: ShownValue, field: FieldLayout | undefined): void {
   const json = outlineOf(value, 0);
-  const isDefault = field?.default !== undefined && printJson(field.default) === printJson(json);
-  if (isDefault || simpleValue(type, json, false) !== undefined) return value;
-  throw new DecodingError(`${field?.name ?? "the value"} is ${describeJson(json)}; expected ${describeAllowed(type)}`);
+  if (simpleValue(layout, json, false) !== undefined) return;
+  if (field?.default !== undefined && printJson(field.default) === printJson(json)) return;
+  const name = field?.name ?? "the value";
+  throw new DecodingError(`${name} is ${describeJson(json)}; expected ${describeAllowed(layout)}`);
 }
 
-/** Returns whether the encoder would choose `branch` for the value without being given its name. */
-function isUnambiguous(union: AvroUnion, branch: AvroType, value: ShownValue): boolean {
-  const isOnlyChoice = union.branches.every((each) => each === branch || each.kind === "null");
-  if (value === null || (isOnlyChoice && !isObject(value))) return true;
-  const json = outlineOf(value, 1);
-  const [best, second] = readingsOf(union, json);
-  // Records that look alike all get their names, including the first.
-  return best?.branch === branch && best.value === json && !(isObject(value) && second?.fit === best.fit);
-}
-
-/** Converts as much of a value as the choice of a branch depends on. */
-export function outlineOf(value: ShownValue, levels: number): Json {
-  if (typeof value === "number") return new JsonNumber(String(value));
-  if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return [];
-  return new Map(levels === 0 ? [] : Object.entries(value).map(([name, each]) => [name, outlineOf(each, levels - 1)]));
-}
-
-function showBytes(type: AvroType, bytes: Uint8Array): string {
-  const decimal = decimalOf(type);
+function showBytes({ decimal }: AvroLayout, bytes: Uint8Array): string {
   return decimal === null ? toShownBytes(bytes) : toShownDecimal(bytes, decimal.scale);
 }
 

@@ -1,8 +1,8 @@
 // The logical types of Avro 1.12 other than `decimal`. As the specification demands, a logical type
 // that is unknown or annotates the wrong type has no effect.
 
-import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { ByteSource } from "../byte-source.ts";
+import { ByteWriter } from "../byte-writer.ts";
 import {
   formatIsoLocal,
   NANOS_PER_DAY,
@@ -17,8 +17,8 @@ import { DecodingError, MAX_DECIMAL_BYTES, toShownDecimal } from "../shown-value
 import { parseDecimal, twosComplement } from "../typed-value.ts";
 import type { AvroType } from "./avro-types.ts";
 
-/** A value of the type that a logical type annotates. A string is given as its UTF-8. */
-export type Underlying = bigint | Uint8Array;
+/** A value of the type that a logical type annotates. */
+export type Underlying = number | bigint | string | Uint8Array;
 
 export interface LogicalType {
   readonly kind: "date" | "time" | "instant" | "local" | "number" | "other";
@@ -27,7 +27,7 @@ export interface LogicalType {
   /** Converts the form in which people write a value, such as 2026-01-31. Returns undefined for any other. */
   parse?(text: string): Underlying | undefined;
   /** The opposite of `parse`. Returns undefined if the value has no such form. */
-  format?(value: Underlying): string | undefined;
+  format?(value: bigint | Uint8Array): string | undefined;
   /** Returns whether a value of the underlying type is valid. Default: all are. */
   allows?(value: Underlying): boolean;
 }
@@ -60,7 +60,7 @@ const LOGICAL_TYPES = new Map<string, LogicalType>([
     [`timestamp-${suffix} long`, timestamp("instant", unit)],
     [`local-timestamp-${suffix} long`, timestamp("local", unit)],
   ]),
-  ["uuid string", { kind: "other", expected: UUID_EXAMPLE, allows: (value) => UUID.test(textOf(value)) }],
+  ["uuid string", { kind: "other", expected: UUID_EXAMPLE, allows: (value) => UUID.test(value as string) }],
   [
     "uuid fixed 16",
     { kind: "other", expected: `${UUID_EXAMPLE}, or 16 bytes like 0x00ff`, parse: parseUuid, format: formatUuid },
@@ -82,19 +82,19 @@ export function logicalTypeOf(type: AvroType): LogicalType | undefined {
 }
 
 /** Converts a value in the written form of its logical type. Returns undefined if it has another form. */
-export function parseWritten(type: AvroType, value: Json | undefined): Underlying | undefined {
+export function parseWritten(logical: LogicalType, value: Json | undefined): Underlying | undefined {
   const text = value instanceof JsonNumber ? value.text : value;
-  return typeof text === "string" ? logicalTypeOf(type)?.parse?.(text) : undefined;
+  return typeof text === "string" ? logical.parse?.(text) : undefined;
 }
 
 function timeOfDay(unit: Unit): LogicalType {
-  const end = NANOS_PER_DAY / unit.nanos;
+  const end = Number(NANOS_PER_DAY / unit.nanos);
   return {
     kind: "time",
-    expected: `a time like 09:30:00${unit.fraction}, or 0 to ${end - 1n} ${unit.name}`,
+    expected: `a time like 09:30:00${unit.fraction}, or 0 to ${end - 1} ${unit.name}`,
     parse: (text) => inUnit(parseIsoTime(text), unit),
     format: (value) => formatIsoLocal((value as bigint) * unit.nanos)?.split("1970-01-01T")[1],
-    allows: (value) => (value as bigint) >= 0n && (value as bigint) < end,
+    allows: (value) => Number(value) >= 0 && Number(value) < end,
   };
 }
 
@@ -113,10 +113,6 @@ function inUnit(nanos: bigint | undefined, unit: Unit): bigint | undefined {
   if (nanos === undefined || nanos % unit.nanos !== 0n) return undefined;
   const count = nanos / unit.nanos;
   return BigInt.asIntN(64, count) === count ? count : undefined;
-}
-
-function textOf(value: Underlying): string {
-  return Buffer.from(value as Uint8Array).toString();
 }
 
 function formatDate(days: Underlying): string | undefined {
@@ -147,7 +143,11 @@ function parseBigDecimal(text: string): Uint8Array | undefined {
   const decimal = parseDecimal(text);
   if (decimal === undefined) return undefined;
   const unscaled = twosComplement(decimal.unscaled) as Buffer;
-  return new BinaryWriter().sint32(unscaled.length).raw(unscaled).sint32(decimal.scale).finish();
+  const out = new ByteWriter();
+  out.zigzag(unscaled.length);
+  out.bytes(unscaled);
+  out.zigzag(decimal.scale);
+  return out.take();
 }
 
 function formatBigDecimal(value: Underlying): string | undefined {

@@ -2,9 +2,9 @@ import { type Conflict, conflict } from "../comparison.ts";
 import type { Json } from "../json-tree.ts";
 import { changeOfMeaning, connectMeaning, connectNarrowing, type Meaning } from "../meanings.ts";
 import { AvroComparison } from "./avro-compatibility.ts";
+import { decimalOf } from "./avro-layout.ts";
 import type { AvroFile } from "./avro-parser.ts";
 import { type AvroType, type AvroUnion, typeName } from "./avro-types.ts";
-import { decimalOf } from "./avro-values.ts";
 
 /** Finds the values whose logical type, or whose type in Kafka Connect, changes. */
 export function avroMeaningChanges(reader: AvroFile, writer: AvroFile, isReaderNewer: boolean): Iterable<Conflict> {

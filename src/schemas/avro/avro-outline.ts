@@ -1,7 +1,7 @@
 import { ANY_TEXT, eitherForm, type FieldOutline, formOfKinds, type Outline, type ValueForm } from "../outline.ts";
-import { logicalTypeOf } from "./avro-logical-types.ts";
+import { layoutOf } from "./avro-layout.ts";
 import type { AvroType } from "./avro-types.ts";
-import { decimalOf, isNullable, simpleValue } from "./avro-values.ts";
+import { simpleValue } from "./avro-values.ts";
 
 const KINDS = {
   null: "null",
@@ -23,7 +23,7 @@ export function avroOutline(root: AvroType): Outline {
     for (const { name, aliases, type, default: fallback } of record.fields.values()) {
       const earlier = fields.get(name);
       const form = earlier === undefined ? formOf(type) : eitherForm([earlier, formOf(type)]);
-      const isOptional = fallback !== undefined || isNullable(type) || branches.length > 1;
+      const isOptional = fallback !== undefined || layoutOf(type).isNullable || branches.length > 1;
       fields.set(name, { ...form, name, aliases, isOptional });
     }
   const map = branches.find((each) => each.kind === "map");
@@ -39,12 +39,13 @@ export function avroOutline(root: AvroType): Outline {
 
 function formOf(type: AvroType): ValueForm {
   if (type.kind === "union") return eitherForm(type.branches.map(formOf));
-  const logical = decimalOf(type) === null ? logicalTypeOf(type)?.kind : "number";
+  const layout = layoutOf(type);
+  const logical = layout.decimal === null ? layout.logical?.kind : "number";
   if (logical !== undefined && logical !== "other") return formOfKinds(logical);
   if (type.kind in KINDS) return formOfKinds(KINDS[type.kind as keyof typeof KINDS]);
   return {
     kinds: new Set(),
     symbols: type.kind === "enum" ? type.symbols : [],
-    takesText: (text) => simpleValue(type, text, true) !== undefined,
+    takesText: (text) => simpleValue(layout, text, true) !== undefined,
   };
 }
