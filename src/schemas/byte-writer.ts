@@ -139,8 +139,8 @@ export class ByteWriter {
     const usual = Math.min(MAX_BLOCK_BYTES, 2 * this.block.length);
     const block = Buffer.alloc(Math.max(usual, 2 * length + count + FIRST_BLOCK_BYTES));
     block.set(this.block.subarray(this.start, this.at));
-    this.block = block;
     this.view = new DataView(block.buffer);
+    this.block = block;
     this.start = 0;
     this.at = length;
   }

@@ -62,7 +62,7 @@ export function randomAvro(random: SeededRandom, faults: number): RandomType {
       const inner = any(depth - 1);
       const [first] = [inner.schema].flat() as { type?: string; logicalType?: string }[];
       const kind = first.logicalType ?? first.type ?? String(first);
-      const fallback = { null: null, int: 1, string: "", double: 0.5, bytes: "ÿ", array: [], map: {} }[first as string];
+      const fallback = { null: null, int: 1, string: "", double: 0.5, bytes: "ÿ", array: [], map: {} }[kind];
       return { name: field, inner, default: random.chance(0.5) ? fallback : undefined };
     });
     const schema = {
