@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { onCluster, onTopic } from "../../src/admin/access/rights.ts";
+import { onCluster, onTopic, rightText } from "../../src/admin/access/rights.ts";
+import { commitOffsets } from "../../src/admin/groups/groups.ts";
 import { startMoves } from "../../src/admin/reassignments/execution.ts";
 import { removeThrottles, throttledTopics } from "../../src/admin/reassignments/throttles.ts";
 import { RecordSender } from "../../src/admin/records/record-sender.ts";
@@ -8,6 +9,7 @@ import { fetchReassignments } from "../../src/admin/topics/reassignments.ts";
 import { createTopic } from "../../src/admin/topics/topics.ts";
 import { CommandTarget, targetProperties } from "../support/command-target.ts";
 import { commandTests } from "../support/command-tests.ts";
+import { documentedRights } from "../support/documented-rights.ts";
 import { freePorts, NodeGroup } from "../support/node-group.ts";
 import { routeTests } from "../support/route-tests.ts";
 
@@ -114,4 +116,31 @@ test("a user who may not remove a throttle can cancel its move, and learns that 
   assert.deepEqual(await fetchReassignments(admin, topic), []);
   assert.deepEqual([...(await throttledTopics(admin, null)).keys()], [topic]);
   await removeThrottles(admin, null);
+});
+
+test("`topic protect`, `undo copies`, `retention` and `prune` need exactly their documented rights", async () => {
+  await createTopic(target.admin, { name: "orders", partitions: 1, replicationFactor: 1 }, {}, false);
+  await commitOffsets(target.admin, "billing", [{ topic: "orders", partition: 0, before: null, after: 0 }]);
+  for (const [command, ...rest] of [
+    ["topic protect", "orders"],
+    ["topic unprotect", "orders"],
+    ["undo copies"],
+    ["retention show"],
+    ["retention hold"],
+    ["retention release", "--yes"],
+    ["transaction prune", "--idle 0s"],
+    ["group prune", "--prefix billing --idle 0s"],
+  ]) {
+    const line = [command, ...rest].join(" ");
+    const { required, optional } = documentedRights(command);
+    for (const missing of required) {
+      await target.grantOnly([...required, ...optional].filter((right) => right !== missing));
+      const { code, text } = await target.run(line);
+      assert.match(text, /this user (lacks|may not describe)/, `${line} without ${rightText(missing)}`);
+      assert.equal(code, 1, text);
+    }
+    await target.grantOnly(required);
+    const { code, text } = await target.run(line);
+    assert.equal(code, 0, text);
+  }
 });

@@ -1,6 +1,6 @@
 /** One run of a client command. */
 export interface CommandCase {
-  /** The command's row in the table of rights in docs/guide/security.md. */
+  /** The command's row in the table of docs/rights.md. */
   readonly row: string;
   /** Command line; it may use the topic `orders`, the group `billing` and the transactional id `payer`. */
   readonly line: string;

@@ -81,9 +81,14 @@ export async function needing<R>(needs: readonly Right[], work: () => Promise<R>
   }
 }
 
+/** Formats an operation, as in "DescribeConfigs". */
+export function operationText(operation: Operation): string {
+  return operation.replace(/(?:^|-)(\w)/g, (_, letter: string) => letter.toUpperCase());
+}
+
 /** Formats a right, as in "DescribeConfigs on topic orders". */
 export function rightText({ operation, type, name }: Right): string {
-  const verb = operation.replace(/(?:^|-)(\w)/g, (_, letter: string) => letter.toUpperCase());
+  const verb = operationText(operation);
   const noun = type.replace("-", " ");
   if (type === "cluster") return `${verb} on the cluster`;
   if (name === null) return `${verb} on one of its ${noun}s`;
