@@ -25,7 +25,7 @@ await cluster.stop();
 |---|---|
 | \`holdfast\` | everything on this page, except for the last two sections |
 | \`holdfast/vitest\`, \`holdfast/jest\`, \`holdfast/jest/teardown\` | global setup and fixtures for [Vitest](#vitest) and [Jest](#jest) |
-| \`holdfast/testcontainers\` | a [\`KafkaContainer\`](recipes.md#switch-an-existing-suite) without a container |
+| \`holdfast/testcontainers\` | a [\`KafkaContainer\`](switching.md#testcontainers) without a container |
 | \`holdfast/protocol\` | Kafka's messages: schemas, encoders and decoders |
 | \`holdfast/sim\` | the simulator that runs brokers under seeded faults |
 

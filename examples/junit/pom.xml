@@ -1,4 +1,4 @@
-<!-- A project for the tests in docs/guide/junit.md, apart from those with Spring Boot. -->
+<!-- An order service with its tests: docs/guide/junit.md. Install the jars as that page says, and run `mvn test`. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>shop</groupId>

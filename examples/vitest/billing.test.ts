@@ -10,6 +10,7 @@ beforeEach(async () => {
   cluster = await Holdfast.start({ topics: ["orders:3", "invoices:3"] });
   stopBilling = await startBilling(cluster.brokerList);
 });
+// In a `finally` block, a slow stop would hide the error of a failed wait behind Vitest's timeout.
 afterEach(async () => {
   await stopBilling();
   await cluster.stop();
@@ -21,6 +22,7 @@ test("no order is lost when a broker dies", async () => {
 
   await cluster.produce("orders", records.slice(0, 50));
   await cluster.waitFor("records", { topic: "invoices", count: 10 });
+  // With `coordinator: "kill"`, kafkajs needs 30 s or more to commit again, so the wait would need a longer timeout.
   await cluster.killLeader("orders", { coordinator: "spare", group: "billing" });
   await cluster.produce("orders", records.slice(50));
   await cluster.waitFor("caught-up", { group: "billing" });

@@ -1,4 +1,4 @@
-// Builds the single executable for this machine's platform: docs/guide/executable.md.
+// Builds the single executable for this machine's platform: docs/guide/install.md.
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -56,7 +56,11 @@ function rulesFor({ repository, npm, pypi, mavenGroup, image }) {
   const scm = `  <url>${repository}</url>\n  <scm>\n    <url>${repository}</url>\n    <connection>scm:git:${repository}.git</connection>\n  </scm>\n`;
   return [
     ...rules,
-    [/README\.md$|getting-started\.md$|examples\.slow\.test\.ts$/, /(?<=git clone ).*(?= holdfast &&)/g, repository],
+    [
+      /README\.md$|(getting-started|pytest)\.md$|examples\.slow\.test\.ts$/,
+      /(?<=git clone ).*(?= holdfast &&| \.\.\/holdfast$)/gm,
+      repository,
+    ],
     [
       /^package\.json$/,
       /^( {2}"repository".*\n)?(?= {2}"license")/m,

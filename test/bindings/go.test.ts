@@ -18,6 +18,7 @@ describe("the Go module, in another module", { skip: unlessOnLinux }, () => {
 
   test("the guide's examples pass", async () => {
     project.writeExamples(blocksOf("go", "go"));
+    project.copyExample("go");
     assert.equal((await project.run(runTests)).match(/^--- PASS/gm)?.length, 7);
   });
 

@@ -48,6 +48,7 @@ describe("the jars, installed with Maven", { skip: unlessOnLinux }, () => {
     });
     await project.run(build);
     project.writeExamples(blocksOf("junit", "java"));
+    project.copyExample("junit/src", "src");
     project.write("src/test/java/shop/HoldsTest.java", read("test/bindings/holds/HoldsTest.java"));
     project.write("src/test/java/shop/OrderTest.java", read("test/bindings/order/OrderTest.java"));
     // One run of Maven serves both the guide and the binding's own tests.

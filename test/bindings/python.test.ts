@@ -11,7 +11,8 @@ describe("the wheel, in an empty virtual environment without Node", { skip: unle
 
   before(async () => {
     project = new UserProject();
-    await project.run(`${build}python3 -m venv .venv`);
+    // The project already has the clone.
+    await project.run(`${build.replace(/^git clone .*\n/, "")}python3 -m venv .venv`);
     project.write("versions.txt", `${read("test/interop/python/requirements.txt")}pytest-xdist==3.9.0\n`);
     Object.assign(project.environment, {
       PATH: join(project.folder, ".venv", "bin"),
@@ -22,9 +23,14 @@ describe("the wheel, in an empty virtual environment without Node", { skip: unle
   });
   after(() => project?.close());
 
-  test("the guide's examples pass", async () => {
+  test("the guide's first test passes", async () => {
     project.writeExamples(blocksOf("pytest", "python"));
-    assert.match(await project.run(runTests), /\b6 passed\b/);
+    assert.match(await project.run(runTests), /\b1 passed\b/);
+  });
+
+  test("the order service's tests pass in two workers", async () => {
+    project.copyExample("pytest", "billing");
+    assert.match(await project.run("pip install --quiet pytest-xdist; pytest -n 2 billing"), /\b5 passed\b/);
   });
 
   test("the example of a share group's worker passes", async () => {

@@ -42,6 +42,11 @@ export class UserProject {
     for (const code of examples) this.write(code.split(/\s/)[1], code);
   }
 
+  /** Copies a folder of `examples/` to `target` in the project. */
+  copyExample(folder: string, target = "."): void {
+    cpSync(join(root, "examples", folder), join(this.folder, target), { recursive: true });
+  }
+
   /** Runs a shell script that must succeed, and returns its output. */
   async run(script: string): Promise<string> {
     const child = this.start(script);

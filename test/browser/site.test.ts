@@ -157,7 +157,7 @@ test("the docs and the course link to each other, and the docs' search works wit
   await checkLook(page, "docs", 390, "light");
   await checkLook(page, "docs", 1280, "dark");
   await page.keyboard.press("/");
-  typing = page.keyboard.type("cub kafka-ready");
+  typing = page.keyboard.type("replace bitnami in compose");
   await typing;
   await page.getByRole("link", { name: /^Docker and containers › Replace the Kafka image/ }).waitFor();
   await checkLook(page, "docs-search", 1280, "light");
@@ -168,10 +168,10 @@ test("the docs and the course link to each other, and the docs' search works wit
     "[...document.querySelectorAll('.table')].filter((each) => each.scrollWidth > each.clientWidth).length";
   assert.equal(await page.evaluate(cutTables), 0);
   await page.locator("#outline details:not([open]) summary").press("Enter");
-  await page.locator("#outline").getByRole("link", { name: "Limits" }).press("Enter");
-  await expect(page.locator("#limits")).toBeInViewport();
+  await page.locator("#outline").getByRole("link", { name: "Pitfalls" }).press("Enter");
+  await expect(page.locator("#pitfalls")).toBeInViewport();
   await page.getByRole("link", { name: "Next page" }).press("Enter");
-  await page.waitForURL(`${site}docs/guide/executable.html`);
+  await page.waitForURL(`${site}docs/guide/faq.html`);
   await page.getByRole("button", { name: "Contents" }).press("Enter");
   await expect(page.locator("#contents [aria-current]")).toBeInViewport();
   await expect(page.locator("#contents").getByText("Runbook")).toBeHidden();

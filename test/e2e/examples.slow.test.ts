@@ -36,6 +36,8 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "holdfast --version": "test/package/executable.long.test.ts",
   "node scripts/release/image.mjs dist/release": "test/image/node.test.ts",
   "docker run -d --name kafka -p 127.0.0.1:9092:9092 -v ./seed.json:/seed.json:ro \\": "test/image/node.test.ts",
+  "docker compose up --detach --wait kafka": "test/image/compose.long.test.ts",
+  "docker compose stop --timeout 120 kafka": "test/image/compose.long.test.ts",
   "docker compose --file examples/compose.yaml up --wait": "test/image/compose.long.test.ts",
   "kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature transaction.version=2":
     "test/interop/admin-tools.test.ts",
@@ -131,14 +133,12 @@ function runsElsewhere({ page, language, code }: Example): boolean {
   if (page === "docs/guide/disaster-recovery.md") return true;
   // test/e2e/erasure.slow.test.ts follows this page.
   if (page === "docs/guide/erasure.md") return true;
-  // test/package/typescript.test.ts runs this page.
-  if (page === "docs/guide/typescript.md") return true;
   const [first] = code.split("\n");
   // test/bindings/ runs the guides of the other languages.
   if (/\/(pytest|junit|go)\.md$/.test(page)) return true;
   if (page === "docs/guide/share-groups.md" && language === "python") return true;
   if (Object.values(SERVERS).some((beginning) => first.startsWith(beginning))) return true;
-  return first in NOT_RUN_HERE || (/\/(recipes|snapshots|time)\.md$/.test(page) && language === "ts");
+  return first in NOT_RUN_HERE || (/\/(recipes|snapshots)\.md$/.test(page) && language === "ts");
 }
 
 /** Folder with a substitute for npx. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { read, root } from "../house/source.ts";
 
-const recipes = ["recipes", "snapshots", "time", "placement"].flatMap((page) => [
+const recipes = ["recipes", "snapshots"].flatMap((page) => [
   ...read(`docs/guide/${page}.md`).matchAll(/^## (.*)\n(?:(?!^## )[\s\S])*?```ts\n([\s\S]*?)```/gm),
 ]);
 

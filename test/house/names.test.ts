@@ -25,6 +25,7 @@ test("other names and an address reach each manifest and guide", { skip }, () =>
   const expected = {
     "package.json": ['"name": "@owner/broker"', `git+${repository}.git`],
     "README.md": [`git clone ${repository} holdfast`, 'from "@owner/broker"'],
+    "docs/guide/pytest.md": [`git clone ${repository} ../holdfast\n`],
     "docs/guide/ci.md": ["/owner-broker-", "/a_broker-"],
     "bindings/python/pyproject.toml": ['name = "a-broker"', repository],
     "bindings/java/pom.xml": ["<groupId>org.example<", `scm:git:${repository}.git`],

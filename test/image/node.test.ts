@@ -69,7 +69,7 @@ describe("one node of the image", { skip: unlessPodman }, () => {
   });
 
   test("the guide's commands create its topics and records", async () => {
-    const [build, oneNode] = GUIDE;
+    const [build, , , oneNode] = GUIDE;
     assert.equal(basename(build[1]), basename(podman.archive).replace("arm64", "amd64"));
     const seed = /```json\n([^`]*)/.exec(read("docs/guide/seed-file.md"))?.[1] ?? "";
     writeFileSync(join(podman.folder, "seed.json"), seed);

@@ -19,7 +19,7 @@ import { shellExamplesOf } from "./guide-examples.ts";
 import { REVALIDATE, root, run, runWithNode } from "./newcomer.ts";
 
 describe("the single executable, without Node on the PATH", { skip: skipWithoutProc }, () => {
-  const [build, usage] = shellExamplesOf("executable");
+  const [, build, usage] = shellExamplesOf("install");
   const programs: Program[] = [];
   let folder = "";
 

@@ -94,7 +94,7 @@ test("an interrupted `npm pack` leaves the working tree clean", {
 test("`npm pack` builds missing parts and produces an archive that installs as the guide describes", () => {
   rmSync(join(clone, "dist", "tab"), { recursive: true, force: true });
   project = place.project("your-project");
-  const [commands] = examples("docs/guide/getting-started.md", "In your own project", "sh");
+  const [commands] = examples("docs/guide/install.md", "In your own project", "sh");
   run(place.folder, "sh", "-e", "-c", commands.replace("holdfast up", "holdfast --version"));
   for (const part of ["tab", "types/index.d.ts", "cjs/index.d.cts"])
     assert.ok(existsSync(join(project, "node_modules", "holdfast", "dist", part)), part);
@@ -149,7 +149,7 @@ for (const [runner, ...options] of sample([
     writeFileSync(join(at, "guides.test.js"), guideExamplesFor(runner));
     // Jest prints its results to standard error.
     const command = `npx ${runner} ${options.join(" ")} ${TIMEOUT_OPTION} 2>&1`;
-    assert.match(place.asNewcomer(at, ["sh", "-c", command]), /Tests:? +8 passed/);
+    assert.match(place.asNewcomer(at, ["sh", "-c", command]), /Tests:? +6 passed/);
   });
 }
 

@@ -5,7 +5,6 @@ import { root } from "./newcomer.ts";
 
 /** Guides whose examples run in every test runner, with a pattern for their headings. */
 const GUIDES = [
-  ["time", /./],
   ["snapshots", /./],
   ["recipes", /^Records, without a client/],
 ] as const;

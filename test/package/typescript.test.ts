@@ -14,10 +14,10 @@ const EXCERPTS = ["docs/development/chapters.md", "docs/development/simulator.md
 const blocks = ["README.md", "CONTRIBUTING.md", ...filesBelow("docs", /\.md$/)]
   .filter((page) => !EXCERPTS.includes(page))
   .flatMap((page) =>
-    [...read(page).matchAll(/^ *```(?:ts|typescript)\n([\s\S]*?)^ *```$/gm)].map(([, code], index) => {
-      const name = /^\/\/ ([\w.-]+\.ts)\n/.exec(code)?.[1] ?? `${page.replace(/\W/g, "-")}-${index + 1}.ts`;
-      return { name, code };
-    }),
+    [...read(page).matchAll(/^ *```(?:ts|typescript)\n([\s\S]*?)^ *```$/gm)].map(([, code], index) => ({
+      name: `${page.replace(/\W/g, "-")}-${index + 1}.ts`,
+      code,
+    })),
   );
 
 let project: Project;
@@ -33,11 +33,7 @@ before(async () => {
   for (const name of ["vitest", "jest", "kafkajs", "rxjs", "reflect-metadata", "@nestjs", "@platformatic", "@types"])
     link(name);
   cpSync(join(root, "examples", "vitest"), join(project.folder, "example"), { recursive: true });
-  const config = JSON.parse(read("examples/vitest/tsconfig.json"));
-  config.compilerOptions.experimentalDecorators = true;
-  write("guides/tsconfig.json", JSON.stringify(config));
-  write("guides/package.json", '{ "type": "module" }');
-  for (const { name, code } of blocks) write(`guides/${name}`, code);
+  for (const { name, code } of blocks) write(`example/guides/${name}`, code);
 });
 after(() => project?.close());
 
@@ -57,31 +53,22 @@ async function run(command: string, exitCode = 0): Promise<string> {
 const VITEST = "node node_modules/vitest/vitest.mjs run --root";
 const TSC = `node "${join(root, "node_modules", "typescript", "bin", "tsc")}" --project`;
 
-test("every TypeScript block of the docs compiles under `strict`", async () => {
-  assert.ok(blocks.length >= 15);
-  assert.equal(new Set(blocks.map(({ name }) => name)).size, blocks.length);
-  await run(`${TSC} guides`);
+test("the example project and every TypeScript block of the docs compile under `strict`", async () => {
+  assert.ok(blocks.length >= 9);
+  await run(`${TSC} example`);
 });
 
-test("the example project has the guide's files, and its test passes", async () => {
-  for (const name of ["vitest.config.ts", "billing.ts", "billing.test.ts"])
-    assert.equal(read(`examples/vitest/${name}`), blocks.find((block) => block.name === name)?.code);
-  assert.match(await run(`${VITEST} example`), /Tests +1 passed/);
-});
+for (const name of ["billing", "nest", "platformatic"]) {
+  test(`the example ${name}.test.ts passes`, async () => {
+    assert.match(await run(`${VITEST} example ${name}.test.ts`), /Tests +1 passed/);
+  });
+}
 
 test("the example's test fails if the service loses an order", async () => {
   cpSync(join(project.folder, "example"), join(project.folder, "faulty"), { recursive: true });
   const service = readFileSync(join(project.folder, "faulty", "billing.ts"), "utf8");
   write("faulty/billing.ts", service.replace("await producer.send", "if (order.id !== 60) await producer.send"));
-  assert.match(await run(`${VITEST} faulty`, 1), /^- +60,$/m);
-});
-
-test("the recipe for NestJS passes", async () => {
-  assert.match(await run(`${VITEST} guides nest.test.ts`), /Tests +1 passed/);
-});
-
-test("the recipe for @platformatic/kafka passes", async () => {
-  assert.match(await run(`${VITEST} guides platformatic.test.ts`), /Tests +1 passed/);
+  assert.match(await run(`${VITEST} faulty billing.test.ts`, 1), /^- +60,$/m);
 });
 
 /** Tests for both runners. The first hook lasts as long as its test's limit, which must not count against that test. */

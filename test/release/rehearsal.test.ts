@@ -159,7 +159,7 @@ describe("a release", { skip: unlessPodman }, () => {
   });
 
   test("pip installs the wheel, and the guide's first test passes", async () => {
-    const script = `python3 -m venv .venv\nPATH=$PWD/.venv/bin\npip install ${NAMES.pypi} pytest\npytest`;
+    const script = `python3 -m venv .venv\nPATH=$PWD/.venv/bin\npip install ${NAMES.pypi} pytest confluent-kafka\npytest`;
     const files = { "test_first.py": firstExample("docs/guide/pytest.md", "python") };
     assert.match(await run("python", script, files, { PIP_INDEX_URL: `${registries.pypi}simple` }), /\b1 passed\b/);
   });

@@ -1,4 +1,4 @@
-// Stands in for Apache Kafka's scripts in the image: docs/guide/containers.md. The first argument is the script's name.
+// Stands in for Apache Kafka's scripts in the image: docs/image.md. The first argument is the script's name.
 import { exitOnClosedPipe } from "../output/closed-pipe.ts";
 import { forStream } from "../output/output.ts";
 import { describeError } from "../program.ts";
