@@ -8,7 +8,7 @@ import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.ts";
 import { RecordSender } from "../../src/admin/records/record-sender.ts";
 import { searchRecords } from "../../src/admin/search/search-records.ts";
 import { createTopic } from "../../src/admin/topics/topics.ts";
-import { Apis } from "../../src/core/protocol/apis.ts";
+import { Apis, type ResponseOf } from "../../src/core/protocol/apis.ts";
 
 interface Failed {
   readonly value: string;
@@ -129,17 +129,30 @@ export function interruptedAt(
   event: () => Promise<unknown> = () => Promise.reject(new Killed()),
 ): Admin {
   const batches = new Set<unknown>();
+  return withCalls(admin, (link) => async (api, request, ...rest) => {
+    if (api.key === Apis.Produce.key) {
+      const { topicData } = request as unknown as { topicData: { partitionData: { records: unknown }[] }[] };
+      const [{ records }] = topicData[0].partitionData;
+      if (!batches.has(records) && batches.add(records).size === write) await event();
+    }
+    return link.call(api, request, ...rest);
+  });
+}
+
+/** Returns a client that passes the size of the records in each Fetch response to `onFetched`. */
+export function countingFetches(admin: Admin, onFetched: (bytes: number) => void): Admin {
+  return withCalls(admin, (link) => async (api, request, ...rest) => {
+    const response = await link.call(api, request, ...rest);
+    const topics = api.key === Apis.Fetch.key ? (response as unknown as ResponseOf<typeof Apis.Fetch>).responses : [];
+    for (const { records } of topics.flatMap(({ partitions }) => partitions)) onFetched(records?.length ?? 0);
+    return response;
+  });
+}
+
+function withCalls(admin: Admin, callOf: (link: BrokerLink) => BrokerLink["call"]): Admin {
   const broker = async (id: number): Promise<BrokerLink> => {
     const link = await admin.broker(id);
-    const call: BrokerLink["call"] = async (api, request, ...rest) => {
-      if (api.key === Apis.Produce.key) {
-        const { topicData } = request as unknown as { topicData: { partitionData: { records: unknown }[] }[] };
-        const [{ records }] = topicData[0].partitionData;
-        if (!batches.has(records) && batches.add(records).size === write) await event();
-      }
-      return link.call(api, request, ...rest);
-    };
-    return new Proxy(link, { get: (_, name) => (name === "call" ? call : Reflect.get(link, name)) });
+    return new Proxy(link, { get: (_, name) => (name === "call" ? callOf(link) : Reflect.get(link, name)) });
   };
   return new Proxy(admin, { get: (_, name) => (name === "broker" ? broker : Reflect.get(admin, name)) });
 }

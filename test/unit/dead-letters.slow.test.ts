@@ -124,7 +124,7 @@ scenario("a share group's dead letter without a copy sends the original, never a
 });
 
 scenario("two runs at once keep the order over several rounds, although the leader is killed", async (dlq, admin) => {
-  const values = Array.from({ length: 600 }, (_, index) => String(index));
+  const values = Array.from({ length: 2100 }, (_, index) => String(index));
   await dlq.add(values.map((value) => ({ value })));
   const [{ partitions }] = (await admin.metadata([dlq.origin])).topics;
   const kill = async (): Promise<void> => simulated.cluster.broker(partitions[0].leaderId).kill();

@@ -14,8 +14,9 @@ import { reportLines } from "../../src/admin/dead-letters/reports.ts";
 import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.ts";
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
 import { RecordSender } from "../../src/admin/records/record-sender.ts";
+import { searchRecords } from "../../src/admin/search/search-records.ts";
 import { createTopic, deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
-import { DeadLetterTopic, interruptedAt, Killed, type TextRecord } from "../support/dead-letters.ts";
+import { countingFetches, DeadLetterTopic, interruptedAt, Killed, type TextRecord } from "../support/dead-letters.ts";
 import { repositoryRoot } from "../support/repository.ts";
 import { SimulatedConsole } from "../support/simulated-console.ts";
 
@@ -377,6 +378,126 @@ scenario(
     const { sent, problems } = await dlq.resend();
     assert.deepEqual([sent, problems.map(({ first }) => first)], [1, ["0@0"]]);
     assert.match(problems[0].reason, /the key now has other headers/);
+  },
+  COMPACTED,
+);
+
+/** Writes records with the keys k0, k1, … to the origin's partitions in turn, and a dead letter for each. */
+async function failAll(dlq: DeadLetterTopic, count: number): Promise<void> {
+  const records = Array.from({ length: count }, (_, at) => ({ key: `k${at}`, value: `v${at}`.padEnd(60) }));
+  for (const partition of [0, 1])
+    await dlq.write(
+      dlq.origin,
+      records.filter((_, at) => at % 2 === partition),
+      partition,
+    );
+  const headersAt = (at: number) => ({ ...from(dlq, at >> 1), "kafka_dlt-original-partition": String(at % 2) });
+  await dlq.write(
+    dlq.topic,
+    records.map((each, at) => ({ ...each, headers: headersAt(at) })),
+  );
+}
+
+scenario(
+  "a resend of many rounds reads each record only a few times, even from a compacted topic",
+  "linear",
+  async (dlq, admin) => {
+    await failAll(dlq, 12_000);
+    let [stored, fetched] = [0, 0];
+    const ports = await admin.runtime.recordPorts();
+    for (const topic of [dlq.origin, dlq.topic])
+      await searchRecords(
+        countingFetches(admin, (bytes) => (stored += bytes)),
+        topic,
+        ports,
+        {},
+        () => true,
+      );
+    const { sent } = await dlq.resend(
+      {},
+      {},
+      countingFetches(admin, (bytes) => (fetched += bytes)),
+    );
+    assert.equal(sent, 12_000);
+    assert.ok(fetched < 3 * stored, `${fetched} bytes were fetched for topics of ${stored} bytes`);
+  },
+  COMPACTED,
+);
+
+async function sendInTransaction(admin: Admin, topic: string, key: string): Promise<ProducerTransaction> {
+  const transaction = new ProducerTransaction(admin, `${topic}-${key}`);
+  const sender = new RecordSender(admin, topic, await admin.runtime.recordPorts(), 0, { transaction });
+  await sender.open();
+  await sender.sendTo(0, [{ key: Buffer.from(key), value: Buffer.from("new") }]);
+  return transaction;
+}
+
+scenario(
+  "a key that changes between two rounds is held back, unless that change is aborted",
+  "changing",
+  async (dlq, admin) => {
+    await failAll(dlq, 2005);
+    const aborted = await sendInTransaction(admin, dlq.origin, "k2000");
+    const change = async (): Promise<void> => {
+      await aborted.end(false);
+      await dlq.write(dlq.origin, [{ key: "k2001", value: null }], 1);
+      await sendInTransaction(admin, dlq.origin, "k2002");
+      await dlq.write(dlq.origin, [{ key: "k2004", value: "new" }]);
+      await admin.runtime.pause(1000);
+    };
+    await dlq.resend({}, {}, interruptedAt(admin, 4, change));
+    assert.deepEqual((await dlq.states()).slice(1999), ["sent", "sent", "waiting", "waiting", "sent", "waiting"]);
+  },
+  COMPACTED,
+);
+
+scenario(
+  "a key is checked in the new topic if the origin is recreated between two rounds",
+  "recreated",
+  async (dlq, admin) => {
+    await failAll(dlq, 2001);
+    const recreate = async (): Promise<void> => {
+      await deleteTopicAndWait(admin, dlq.origin);
+      await createTopic(admin, { name: dlq.origin, partitions: 2, replicationFactor: 1 }, COMPACTED, false);
+      await waitOnEveryBroker(admin, [dlq.origin], isInSync, 60_000);
+      await dlq.write(dlq.origin, [{ key: "k2000", value: "new" }]);
+    };
+    const { problems } = await dlq.resend({}, {}, interruptedAt(admin, 4, recreate));
+    assert.match(problems[0].reason, /the key now has another value/);
+  },
+  COMPACTED,
+);
+
+scenario(
+  "a key is not revived if compaction removes its tombstone between two rounds",
+  "forgetful",
+  async (dlq, admin) => {
+    await failAll(dlq, 2001);
+    const deleteAndClean = async (): Promise<void> => {
+      await dlq.write(dlq.origin, [{ key: "k2000", value: null }]);
+      do {
+        await dlq.write(dlq.origin, [{ key: "filler", value: "closes a segment" }]);
+        await admin.runtime.pause(8000);
+      } while ((await dlq.read(dlq.origin)).some(({ key }) => key === "k2000"));
+    };
+    const { problems } = await dlq.resend({}, {}, interruptedAt(admin, 4, deleteAndClean));
+    assert.match(problems[0].reason, /the key has since been deleted/);
+  },
+  { ...COMPACTED, "delete.retention.ms": "1000", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0" },
+);
+
+scenario(
+  "keys that the dead letters lack are checked in later rounds too",
+  "keyless",
+  async (dlq) => {
+    const records = Array.from({ length: 2002 }, (_, at) => ({ key: `k${at}`, value: "old" }));
+    await dlq.write(dlq.origin, [...records, { key: "k2001", value: "new" }]);
+    await dlq.write(
+      dlq.topic,
+      records.map((_, at) => ({ value: null, headers: from(dlq, at, "__dlq.errors.") })),
+    );
+    const { sent, problems } = await dlq.resend();
+    assert.deepEqual([sent, problems.map(({ first }) => first)], [2001, ["0@2001"]]);
   },
   COMPACTED,
 );

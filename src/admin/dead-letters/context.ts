@@ -1,6 +1,7 @@
 // Reads the origin and the error from a dead letter's headers. The console's pages use this file too.
 
-import { FORMATS, type Format, HEADER_ROLES, type HeaderNames, type HeaderRole } from "./formats.ts";
+import { FORMATS, type HeaderNames } from "./formats.ts";
+import { layoutOf, type Places } from "./header-layout.ts";
 
 export interface Header {
   readonly key: Uint8Array;
@@ -53,73 +54,89 @@ const AFTER_STATUS =
 const FRAME = /^\s+(at [^\s(.]+\.[^\s(]+ ?\(|at .*:\d+:\d+\)?\s*$|File "|\.\.\. \d+ )/;
 const MAX_CODE_CHARS = 5;
 const MAX_GROUP_CHARS = 200;
+const MAX_COMPARED_BYTES = 80;
+const MAX_LATEST_HEADERS = 32;
 const UTF8 = new TextDecoder();
+
+/** The latest header at each index. The next dead letter mostly has the same names, and many of the same texts. */
+const latestHeaders: TextHeader[] = [];
 
 /** Returns the decimal form of a header that is a big-endian integer, as Spring writes them; otherwise null. */
 export function numberInHeader(name: string, value: Uint8Array | null, own: HeaderNames = {}): string | null {
   if (value === null || value.length === 0 || value.length > 8) return null;
-  if (!SPRING_NUMBER.test(name) && ![own.partition, own.offset, own.timestamp].flat().includes(name)) return null;
   // Programs in other languages write these headers as text.
-  if (value.every((byte) => byte >= 0x20 && byte < 0x7f)) return null;
+  if (isPrintable(value)) return null;
+  if (!SPRING_NUMBER.test(name) && ![own.partition, own.offset, own.timestamp].flat().includes(name)) return null;
+  let number = (value[0] << 24) >> 24;
+  for (let at = 1; at < value.length; at++) number = number * 256 + value[at];
+  if (Number.isSafeInteger(number)) return String(number);
   const unsigned = value.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
   return String(BigInt.asIntN(value.length * 8, unsigned));
 }
 
+function isPrintable(bytes: Uint8Array): boolean {
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] < 0x20 || bytes[at] >= 0x7f) return false;
+  return true;
+}
+
 export function textHeaders(headers: readonly Header[], own?: HeaderNames): TextHeader[] {
-  return headers.map(({ key, value }) => {
-    const name = UTF8.decode(key);
-    return { name, text: value === null ? "" : (numberInHeader(name, value, own) ?? UTF8.decode(value)) };
+  return headers.map(({ key, value }, at) => {
+    const latest = latestHeaders.at(at);
+    const name = textOf(key, latest?.name);
+    const text = value === null ? "" : (numberInHeader(name, value, own) ?? textOf(value, latest?.text));
+    const header = name === latest?.name && text === latest.text ? latest : { name, text };
+    if (at < MAX_LATEST_HEADERS) latestHeaders[at] = header;
+    return header;
   });
 }
 
+/** Decodes UTF-8. Comparing short ASCII with the text that it probably is costs less than that. */
+function textOf(bytes: Uint8Array, likely = ""): string {
+  if (bytes.length !== likely.length || bytes.length > MAX_COMPARED_BYTES) return UTF8.decode(bytes);
+  for (let at = 0; at < bytes.length; at++)
+    if (bytes[at] !== likely.charCodeAt(at) || bytes[at] >= 0x80) return UTF8.decode(bytes);
+  return likely;
+}
+
 /** Returns the context of the record's latest failure; null if it has no known headers, and none of `own`. */
-export function deadLetterContext(headers: readonly TextHeader[], own: HeaderNames = {}): DeadLetterContext | null {
+export function deadLetterContext(headers: readonly TextHeader[], own?: HeaderNames): DeadLetterContext | null {
   const names = headers.map(({ name }) => name);
-  const [format, rival] = formatsOf(names, own);
-  if (format === undefined) return null;
-  const [oldest, latest] = format.prepends ? [-1, 0] : [0, -1];
-  const current = withoutEarlierCauses(headers, format);
-  const namesOf = (role: HeaderRole): string[] => [...(own[role] ?? []), ...(format[role] ?? [])];
-  const keyNamesOf = (role: HeaderRole): readonly string[] => format.keyError?.[role] ?? [];
-  const text = (wanted: readonly string[], index = latest): string =>
-    wanted.map((each) => current.filter(({ name }) => name === each).at(index)?.text).find(Boolean) ?? "";
-  // Each retry topic may add another origin, and only the first is the application's own topic.
-  const origin = (role: HeaderRole): string =>
-    text(namesOf(role), names.some((name) => name === format.retried) ? oldest : latest);
-  const number = (role: HeaderRole): number | null => (/^\d{1,15}$/.test(origin(role)) ? Number(origin(role)) : null);
-  const [ofValue, ofKey] = [namesOf, keyNamesOf].map((of) => errorFrom((role) => text(of(role))));
-  const added = [...HEADER_ROLES.flatMap(namesOf), ...HEADER_ROLES.flatMap(keyNamesOf)];
+  const layout = layoutOf(names, own);
+  if (layout === null) return null;
+  const text = (places: readonly number[]): string => {
+    for (const at of places) if (headers[at].text !== "") return headers[at].text;
+    return "";
+  };
+  const number = (places: readonly number[]): number | null => {
+    const digits = text(places);
+    return /^\d{1,15}$/.test(digits) ? Number(digits) : null;
+  };
+  const { format, rivalHeaders, origin, addedHeaders } = layout;
+  const ofValue = errorFrom(layout.error, text);
   return {
     framework: format.framework,
     // Wolverine names a topic by its URI.
     origin: {
-      topic: origin("topic").replace("kafka://topic/", ""),
-      partition: number("partition"),
-      offset: number("offset"),
+      topic: text(origin.topic).replace("kafka://topic/", ""),
+      partition: number(origin.partition),
+      offset: number(origin.offset),
     },
-    originTimestamp: number("timestamp"),
-    ...(rival && { rivalHeaders: [rival, format].flatMap(({ topic = [] }) => topic) }),
+    originTimestamp: number(origin.timestamp),
+    consumer: text(origin.consumer),
+    addedHeaders,
+    ...(rivalHeaders && { rivalHeaders }),
     ...(format.keyHeader && { keyHeader: format.keyHeader }),
-    consumer: origin("consumer"),
-    ...bothErrors(ofValue, ofKey),
-    addedHeaders: [...new Set(names.filter((name) => added.includes(name) || format.added?.test(name)))],
+    ...(layout.keyError ? bothErrors(ofValue, errorFrom(layout.keyError, text)) : ofValue),
   };
 }
 
-/** An earlier failure's headers begin at the second exception. */
-function withoutEarlierCauses(headers: readonly TextHeader[], { exception, optional }: Format): TextHeader[] {
-  let failures = 0;
-  return headers.filter(({ name }) => {
-    if (exception?.includes(name)) failures++;
-    return failures < 2 || !optional?.includes(name);
-  });
-}
-
-function errorFrom(text: (role: HeaderRole) => string): LetterError {
-  const [exception, stackTrace] = [errorText(text("exception"), text("message")), text("stacktrace")];
-  const cause = causesIn(stackTrace).at(-1) ?? (errorText(text("causeException"), text("causeMessage")) || exception);
-  const wrapper = text("wrapper");
-  return { exception, ...(!exception.startsWith(wrapper) && { wrapper }), cause, stackTrace };
+function errorFrom(places: Places, text: (places: readonly number[]) => string): LetterError {
+  const exception = errorText(text(places.exception), text(places.message));
+  const stackTrace = text(places.stacktrace);
+  const cause =
+    lastCauseIn(stackTrace) ?? (errorText(text(places.causeException), text(places.causeMessage)) || exception);
+  const wrapper = text(places.wrapper);
+  return exception.startsWith(wrapper) ? { exception, cause, stackTrace } : { exception, wrapper, cause, stackTrace };
 }
 
 /** If both have failed, the key's error follows in the value's stack trace. */
@@ -130,23 +147,10 @@ function bothErrors(ofValue: LetterError, ofKey: LetterError): LetterError {
   return { ...ofValue, stackTrace: parts.filter(Boolean).join("\n") };
 }
 
-/** Returns the format of the latest failure, and a second one if the order of the headers leaves that open. */
-function formatsOf(names: readonly string[], own: HeaderNames): (Format | undefined)[] {
-  const known = names
-    .flatMap((name) => FORMATS.filter(({ topic }) => topic?.includes(name)))
-    .filter(({ marker }) => marker === undefined || names.includes(marker));
-  const hasOwn = Object.values(own).some((each) => each.some((name) => names.includes(name)));
-  const application = hasOwn ? { framework: "application" } : undefined;
-  // A record may have inherited the headers of an earlier failure, whose offset does not belong to the user's topic.
-  const chosen = own.topic?.find((name) => names.includes(name));
-  if (chosen !== undefined) return [known.find(({ topic }) => topic?.includes(chosen)) ?? application];
-  const [first, last] = [known.at(0), known.at(-1)];
-  return first?.prepends && first !== last ? [last, first] : [last ?? application];
-}
-
 function errorText(type: string, message: string): string {
+  if (type === "" || message === "") return type + message;
   // Some handlers repeat the message after the exception's class.
-  return type.includes(": ") ? type : [type, message].filter(Boolean).join(": ");
+  return type.includes(": ") ? type : `${type}: ${message}`;
 }
 
 /** Returns why the origin is not certain; null if it is. */
@@ -165,8 +169,9 @@ export function copiesHeaders({ framework }: DeadLetterContext): boolean {
   return FORMATS.some((each) => each.framework === framework && !each.omitsHeaders);
 }
 
-function causesIn(stackTrace: string): string[] {
-  return Array.from(stackTrace.matchAll(/^(?:Caused by|The key failed too): (.+)/gm), ([, cause]) => cause);
+function lastCauseIn(stackTrace: string): string | undefined {
+  const line = stackTrace.match(/^(?:Caused by|The key failed too): .+/gm)?.at(-1);
+  return line?.slice(line.indexOf(": ") + 2);
 }
 
 /**
@@ -217,6 +222,7 @@ export function ownHeaders(headers: readonly Header[], context: DeadLetterContex
 
 /** Returns the headers of a record in the origin, without those of an earlier failure. */
 export function withoutEarlierFailure(headers: readonly Header[]): Header[] {
+  if (headers.length === 0) return [];
   const context = deadLetterContext(textHeaders(headers));
   // Without an error, a header such as x-original-topic is the application's own.
   return ownHeaders(headers, context?.cause || context?.stackTrace ? context : null);

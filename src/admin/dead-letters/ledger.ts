@@ -8,13 +8,13 @@ import type { RecordPorts } from "../client/client-runtime.ts";
 import { waitOnEveryBroker } from "../every-broker.ts";
 import { type ReadRecord, RecordReader, requireTopic } from "../records/record-reader.ts";
 import { RecordSender } from "../records/record-sender.ts";
+import { copyRecord } from "../search/search-step.ts";
 import { createTopic } from "../topics/topics.ts";
 import type { DeadLetterContext } from "./context.ts";
+import { Holders, type LetterId } from "./holders.ts";
 import { formerLedgerTopic, ledgerTopic } from "./ledger-names.ts";
+import type { DeadLetter } from "./originals.ts";
 import type { LetterState } from "./reports.ts";
-
-/** Identity of a dead letter. The timestamp distinguishes those of a recreated topic, and survives a restore. */
-export type LetterId = readonly [partition: number, offset: number, timestamp: number];
 
 /** The announcement of one batch for one partition. No other batch of that partition has its producer id. */
 export interface Claim extends TopicPartition {
@@ -52,8 +52,7 @@ const KEEP_FOREVER = { "cleanup.policy": "delete", "retention.ms": "-1", "retent
 /** One topic of a ledger. There are several only after a move, or if their writers could not see each other's. */
 interface LedgerLog {
   readonly topic: string;
-  /** The `batchId` of each claimed dead letter. */
-  readonly holders: Map<string, string>;
+  readonly holders: Holders;
   next: number;
 }
 
@@ -75,6 +74,16 @@ export function fingerprint(
 /** Returns whether a dead letter lacks its record's offset, so that the ledger keeps a `fingerprint` of it. */
 export function isUnplaced(context: DeadLetterContext | null): boolean {
   return context === null || context.origin.partition === null || context.origin.offset === null;
+}
+
+/** Returns a dead letter with only what `Ledger` needs of it, so that it does not keep its whole fetch in memory. */
+export function withoutBytes({ record, context }: DeadLetter): DeadLetter {
+  const { topic, partition, offset, timestamp, exactTimestamp } = record;
+  const bare = { topic, partition, offset, timestamp, exactTimestamp, key: null, value: null, headers: [] };
+  return {
+    record: isUnplaced(context) ? copyRecord({ ...bare, key: record.key, value: record.value }) : bare,
+    context,
+  };
 }
 
 export function batchId(entry: Claim | Outcome): string {
@@ -129,7 +138,7 @@ export class Ledger {
     this.hidden = namesWith(usual, (code) => code === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     const all = new Set(namesWith([...usual, ...(await admin.metadata(null)).topics], (code) => !NOT_FOUND.has(code)));
     const found = [...(all.delete(former) ? [former] : []), ...[...all].filter((name) => name.endsWith(ending)).sort()];
-    this.logs = found.map((topic) => ({ topic, holders: new Map(), next: 0 }));
+    this.logs = found.map((topic) => ({ topic, holders: new Holders(), next: 0 }));
   }
 
   /** The topic that gets new entries; undefined if this user may use none. */
@@ -168,8 +177,13 @@ export class Ledger {
   }
 
   private holderOf(record: ReadRecord): string | undefined {
-    const holders = this.logs.flatMap((log) => log.holders.get(String(letterId(record))) ?? []);
-    return holders.find((each) => !this.open.has(each)) ?? holders.at(-1);
+    const letter = letterId(record);
+    let holder: string | undefined;
+    for (const { holders } of this.logs) {
+      holder = holders.get(letter) ?? holder;
+      if (holder !== undefined && !this.open.has(holder)) break;
+    }
+    return holder;
   }
 
   /** Creates the topic under the first name that this user may create, and returns that name. */
@@ -201,7 +215,7 @@ export class Ledger {
     const { admin } = this;
     // Another run may have created the ledger meanwhile, under another name.
     if (this.logs.length === 0) await this.find();
-    if (this.logs.length === 0) this.logs.push({ topic: await this.create(), holders: new Map(), next: 0 });
+    if (this.logs.length === 0) this.logs.push({ topic: await this.create(), holders: new Holders(), next: 0 });
     const { topic } = this.logs[this.logs.length - 1];
     await waitOnEveryBroker(admin, [topic], ({ errorCode }) => errorCode === ErrorCode.NONE, admin.retryLimitMs);
     await requireTopicRight(admin, "read", topic);
@@ -226,10 +240,9 @@ export class Ledger {
   }
 
   private applyClaim(claim: Claim, { holders }: LedgerLog): void {
-    const letters = claim.letters.map(String);
-    if (!claim.isForced && letters.some((each) => holders.has(each))) return;
+    if (!claim.isForced && claim.letters.some((each) => holders.get(each) !== undefined)) return;
     const id = batchId(claim);
-    for (const each of letters) holders.set(each, id);
+    for (const each of claim.letters) holders.set(each, id);
     this.open.set(id, claim);
   }
 
@@ -243,7 +256,7 @@ export class Ledger {
     this.open.delete(id);
     if (outcome.type === "rejected") {
       for (const { holders } of this.logs)
-        for (const each of letters.map(String)) if (holders.get(each) === id) holders.delete(each);
+        for (const each of letters) if (holders.get(each) === id) holders.set(each, undefined);
     } else if (outcome.baseOffset >= 0) {
       const offsets = this.arrivals.get(nameOf(outcome)) ?? new Set();
       for (const index of letters.keys()) offsets.add(outcome.baseOffset + index);

@@ -110,10 +110,12 @@ export class LetterReader {
     const places = records && new Set(records.map(placeText));
     const range = { partitions: [...bounds.next.keys()], from: bounds.next, to: bounds.ends, since: filter.since };
     const matches = (record: ReadRecord): boolean => places?.has(placeText(record)) ?? true;
+    const testsContent = hasFilter({ ...filter, since: undefined, until: undefined });
     return searchRecords(this.admin, topic, this.ports, { ...range, matches, isolation }, async (record) => {
       const letter = { record, context: deadLetterContext(textHeaders(record.headers, headerNames), headerNames) };
       const byError = this.hasError(letter);
-      const verdict = byError && every([byError, await this.passesFilter(letter)], (each) => each);
+      const byFilter = byError && (testsContent ? await this.passesFilter(letter) : this.matcher.verdictOn(record));
+      const verdict = byFilter && every([byError, byFilter], (each) => each);
       if (isDoubt(verdict)) onDoubt(letter, verdict.reason);
       return (verdict !== true || (await onLetter(letter))) && stop?.() !== true;
     });
@@ -127,9 +129,8 @@ export class LetterReader {
   }
 
   private async passesFilter(letter: DeadLetter): Promise<Verdict> {
-    const { filter, decoder } = this.selection;
+    const { decoder } = this.selection;
     const { record } = letter;
-    if (!hasFilter({ ...filter, since: undefined, until: undefined })) return this.matcher.verdictOn(record);
     const content = await this.originals.contentOf(letter);
     if (typeof content === "string")
       return this.matcher.verdictOn({ ...record, key: null, value: null, unknown: { reason: content } });

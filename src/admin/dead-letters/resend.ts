@@ -1,12 +1,13 @@
 import { nameOf } from "../../core/base/topic-partition.ts";
 import { ErrorCode } from "../../core/protocol/errors.ts";
 import { recordBytes } from "../../core/protocol/records/builder.ts";
+import type { RecordCursor } from "../../core/protocol/records/cursor.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
 import type { Admin } from "../admin.ts";
 import type { RecordPorts } from "../client/client-runtime.ts";
 import { LATEST, offsetsAt } from "../records/partition-offsets.ts";
 import { initProducerId, rejectionReason } from "../records/produce-batch.ts";
-import { openTransactionNotes, type SearchBounds, searchBounds } from "../search/search-records.ts";
+import { openTransactionNotes, type SearchBounds, searchBounds, searchRecords } from "../search/search-records.ts";
 import { countReason } from "../search/verdict.ts";
 import { errorGroup } from "./context.ts";
 import type { Correction } from "./correction.ts";
@@ -14,7 +15,7 @@ import { deliver, findDelivery } from "./delivery.ts";
 import { findEarlierResend } from "./earlier-resends.ts";
 import { batchId, type Claim, fingerprint, isUnplaced, Ledger, letterId, type Outcome } from "./ledger.ts";
 import { boundsAround, detached, LetterReader, remaining, type Selection, selectionBounds } from "./letters.ts";
-import { checkKeys } from "./newer-values.ts";
+import { KeyCheck, type LookAhead } from "./newer-values.ts";
 import type { DeadLetter } from "./originals.ts";
 import { ReaderCheck } from "./reader-check.ts";
 import { addReport, emptyReport, placeText, type ResendReport } from "./reports.ts";
@@ -42,8 +43,10 @@ export interface ResendOptions {
 }
 
 /** Limits of a round, which sends at most one batch to each partition. */
-const ROUND_LETTERS = 500;
+const ROUND_LETTERS = 2000;
 const ROUND_BYTES = 4 * 1024 * 1024;
+/** Size of a batch at which a round ends, so that it mostly fits the default `max.message.bytes`. */
+const BATCH_BYTES = 768 * 1024;
 const FORCE_ADVICE = "--record with --force sends a dead letter even so.";
 
 /** Sends the selected dead letters that no run has sent yet. Returns what it did, and the offsets that are left. */
@@ -76,6 +79,7 @@ class Resend {
   private readonly reader: LetterReader;
   private readonly restorer: Restorer;
   private readonly readerCheck: ReaderCheck;
+  private readonly keyCheck: KeyCheck;
   /** Why other runs' claims cannot be completed, by `batchId`. */
   private readonly stuck = new Map<string, string>();
   /** Places of the dead letters that this run has sent under other runs' claims, and has already counted. */
@@ -90,12 +94,13 @@ class Resend {
     this.reader = new LetterReader(admin, ports, selection);
     this.restorer = new Restorer(admin, this.reader.originals, this.warn);
     this.readerCheck = new ReaderCheck(admin, this.ledger);
+    this.keyCheck = new KeyCheck(admin, ports);
   }
 
   async run(): Promise<SearchBounds> {
     const { admin, selection, options, ledger } = this;
     if (!selection.records) addReport(this.report, { hidden: await openTransactionNotes(admin, selection.topic) });
-    let rest = options.bounds ?? (await selectionBounds(admin, selection));
+    const bounds = options.bounds ?? (await selectionBounds(admin, selection));
     await ledger.load();
     await this.checkFields();
     await this.checkHiddenLedger();
@@ -103,11 +108,7 @@ class Resend {
     for (const claim of [...ledger.open.values()]) {
       if (!options.force && (await this.lettersOf(claim, selection)).length > 0) await this.complete(claim);
     }
-    while (remaining(rest) > 0) {
-      rest = await this.sendRound(rest);
-      if (options.onRound?.(this.report, rest) === false) break;
-    }
-    return rest;
+    return remaining(bounds) > 0 ? this.sendRounds(bounds) : bounds;
   }
 
   /** Throws a `Failure` if no dead letter has a compared field, because != would then select all of them. */
@@ -140,7 +141,7 @@ class Resend {
   private isDue(letter: DeadLetter): boolean {
     const { force, failedAgain } = this.options;
     if (force) return true;
-    if (this.adopted.has(placeText(letter.record))) return false;
+    if (this.adopted.size > 0 && this.adopted.has(placeText(letter.record))) return false;
     const state = this.ledger.stateOf(letter.record, letter.context);
     const claim = this.ledger.openClaimOn(letter.record);
     const problem = claim && this.stuck.get(batchId(claim));
@@ -153,14 +154,26 @@ class Resend {
     return false;
   }
 
-  /** Sends the first due dead letters within `bounds`, and returns the rest. */
-  private async sendRound(bounds: SearchBounds): Promise<SearchBounds> {
-    const { dryRun, force } = this.options;
+  /** Sends the due dead letters within `bounds` until `onRound` objects, and returns the rest. */
+  private async sendRounds(bounds: SearchBounds): Promise<SearchBounds> {
+    const { force, onRound } = this.options;
+    const unread = { next: new Map(bounds.next), ends: bounds.ends };
     const restored: Restored[] = [];
+    /** Bytes by partition number. Topics share the entries, which at worst ends a round early. */
+    const batchBytes = new Map<number, number>();
     let [letters, bytes] = [0, 0];
+    let isStopped = false;
+    const endRound = async (rest: SearchBounds): Promise<boolean> => {
+      await this.sendRound(restored.splice(0), rest);
+      batchBytes.clear();
+      [letters, bytes] = [0, 0];
+      isStopped = onRound?.(this.report, rest) === false;
+      return !isStopped;
+    };
     const onLetter = async (letter: DeadLetter): Promise<boolean> => {
+      unread.next.set(letter.record.partition, letter.record.offset + 1);
       if (!this.isDue(letter)) return true;
-      const result = await this.restore(detached(letter));
+      const result = await this.restore(letter);
       if (typeof result === "string") this.countProblem(letter, result);
       else if (result.content.unknownHeaders)
         this.countProblem(
@@ -169,19 +182,49 @@ class Resend {
         );
       else {
         restored.push(result);
-        bytes += Math.max(recordBytes(letter.record, 0, 0), recordBytes(result.record, 0, 0));
+        const size = recordBytes(result.record, 0, letters);
+        const inBatch = (batchBytes.get(result.partition) ?? 0) + size;
+        batchBytes.set(result.partition, inBatch);
+        bytes += Math.max(size, letter.context?.stackTrace.length ?? 0);
+        if (inBatch >= BATCH_BYTES) return endRound(unread);
       }
-      return ++letters < ROUND_LETTERS && bytes < ROUND_BYTES;
+      return (++letters < ROUND_LETTERS && bytes < ROUND_BYTES) || endRound(unread);
     };
     const rest = await this.reader.read(bounds, onLetter, ({ record, context }, reason) => {
       if (force || this.ledger.stateOf(record, context) !== "sent") countReason(this.report.undecided, record, reason);
     });
-    const outdated = await this.outdatedAmong(restored);
+    if (!isStopped) await endRound(rest);
+    return rest;
+  }
+
+  private async sendRound(restored: readonly Restored[], rest: SearchBounds): Promise<void> {
+    const outdated = await this.outdatedAmong(restored, this.keyCheck, {
+      letters: (onLetter) => this.laterLetters(rest, onLetter),
+      records: (onRecord) => this.laterRecords(rest, onRecord),
+    });
     for (const [{ letter }, reason] of outdated) this.countProblem(letter, reason);
     const current = restored.filter((each) => !outdated.has(each));
-    if (dryRun) this.countSent(current);
+    if (this.options.dryRun) this.countSent(current);
     else await this.send(current);
-    return rest;
+  }
+
+  private async laterLetters(bounds: SearchBounds, onLetter: Parameters<LookAhead["letters"]>[0]): Promise<void> {
+    if (remaining(bounds) === 0 || this.selection.records) return;
+    const range = { partitions: [...bounds.next.keys()], from: bounds.next, to: bounds.ends };
+    const skips = ({ key, valueLength }: RecordCursor): boolean => onLetter(key, valueLength);
+    await searchRecords(this.admin, this.selection.topic, this.ports, { ...range, skips }, () => false);
+  }
+
+  /** Restores the dead letters whose keys later rounds will check. It leaves the report unchanged. */
+  private async laterRecords(bounds: SearchBounds, onRecord: (record: Restored) => boolean): Promise<void> {
+    const { admin, ledger, options } = this;
+    const reader = new LetterReader(admin, this.ports, this.selection);
+    const restorer = new Restorer(admin, reader.originals, () => {});
+    await reader.read(bounds, async (letter) => {
+      if (!options.force && ledger.stateOf(letter.record, letter.context) === "sent") return true;
+      const result = await restorer.restore(letter, options.to);
+      return typeof result === "string" || !this.needsKeyCheck(result) || onRecord(result);
+    });
   }
 
   /** Returns the record to send, or the reason why it cannot be sent. */
@@ -193,10 +236,18 @@ class Resend {
       : ((await this.readerCheck.problemOf(result)) ?? result);
   }
 
-  private async outdatedAmong(records: readonly Restored[]): Promise<Map<Restored, string>> {
+  private needsKeyCheck({ isHashed }: Restored): boolean {
+    return isHashed || !this.options.overwrite;
+  }
+
+  private async outdatedAmong(
+    records: readonly Restored[],
+    keyCheck: KeyCheck,
+    lookAhead?: LookAhead,
+  ): Promise<Map<Restored, string>> {
     const { overwrite, to } = this.options;
-    const checked = records.filter(({ isHashed }) => isHashed || !overwrite);
-    const outdated = await checkKeys(this.admin, this.ports, checked);
+    const checked = records.filter((each) => this.needsKeyCheck(each));
+    const outdated = await keyCheck.outdatedAmong(checked, lookAhead);
     for (const { topic, isHashed } of to === undefined ? checked : [])
       if (isHashed)
         this.warn(`No header names the partition of ${topic}, so the key chooses it, as in Kafka's Java producer.`);
@@ -235,13 +286,17 @@ class Resend {
     const { admin, options } = this;
     const claims = new Map<Claim, Restored[]>();
     if (records.length === 0) return claims;
-    const places = new Map(records.map(({ topic, partition }) => [nameOf({ topic, partition }), { topic, partition }]));
+    const batches = Map.groupBy(records, nameOf);
     const timeMs = admin.runtime.wallMs();
     const { producerId } = await initProducerId(admin, timeMs + admin.retryLimitMs, records[0].topic);
-    const ends = await offsetsAt(admin, [...places.values()], LATEST);
+    const ends = await offsetsAt(
+      admin,
+      Array.from(batches.values(), ([first]) => first),
+      LATEST,
+    );
     const shared = { producerId, timeMs, isCorrected: options.correction !== undefined, isForced: !!options.force };
-    for (const [name, place] of places) {
-      const batch = records.filter(({ topic, partition }) => partition === place.partition && topic === place.topic);
+    for (const [name, batch] of batches) {
+      const place = { topic: batch[0].topic, partition: batch[0].partition };
       const letters = batch.map(({ letter }) => letterId(letter.record));
       const unplaced = await this.unplacedAmong(batch);
       claims.set({ type: "claim", ...place, ...shared, from: ends.get(name) as number, letters, unplaced }, batch);
@@ -311,7 +366,8 @@ class Resend {
       if (typeof result === "string") return result;
       batch.push(result);
     }
-    const [outdated] = await this.outdatedAmong(batch);
+    // Another run's batch may have other keys, which must not displace those that this run follows.
+    const [outdated] = await this.outdatedAmong(batch, new KeyCheck(this.admin, this.ports));
     return outdated ? `Its batch includes ${placeText(outdated[0].letter.record)}: ${outdated[1]}` : batch;
   }
 
@@ -330,18 +386,22 @@ class Resend {
   }
 
   private countSent(records: readonly Restored[]): void {
+    const { correction } = this.options;
+    const groups = <K>(keyOf: (record: Restored) => K): Restored[][] => [...Map.groupBy(records, keyOf).values()];
     addReport(this.report, {
-      targets: records.map(({ topic }) => ({ topic, count: 1 })),
-      errors: records.map(({ letter }) => ({ error: errorGroup(letter.context), count: 1 })),
+      targets: groups(({ topic }) => topic).map(({ 0: first, length }) => ({ topic: first.topic, count: length })),
+      errors: groups(({ letter }) => letter.context?.cause).map(({ 0: first, length }) => ({
+        error: errorGroup(first.letter.context),
+        count: length,
+      })),
+      sources: groups(({ content }) => content.source).map(({ 0: { content }, length }) => ({
+        reason: correction ? `from the correction, and the key and headers ${content.source}` : content.source,
+        first: placeText(content.record),
+        count: length,
+      })),
     });
     if (records.some(({ content }) => content.unknownHeaders))
       this.warn("Some dead letters lack any headers that their records had, so these are lost.");
-    for (const { content } of records)
-      countReason(
-        this.report.sources,
-        content.record,
-        this.options.correction ? `from the correction, and the key and headers ${content.source}` : content.source,
-      );
   }
 
   private countProblem({ record }: DeadLetter, reason: string): void {

@@ -9,6 +9,7 @@ import { internalContents } from "../topics/internal-contents.ts";
 import { isTopicName } from "../topics/topic-spec.ts";
 import { originDoubt } from "./context.ts";
 import { type Correction, corrected } from "./correction.ts";
+import { withoutBytes } from "./ledger.ts";
 import { isLedger } from "./ledger-names.ts";
 import type { Content, DeadLetter, Originals } from "./originals.ts";
 
@@ -17,6 +18,7 @@ export interface Restored extends TopicPartition {
   partition: number;
   /** Whether a hash of the key chose among several partitions. Producers differ in their hashes. */
   isHashed?: boolean;
+  /** The result of `withoutBytes`. */
   readonly letter: DeadLetter;
   readonly content: Content;
   /** The content, with any correction. */
@@ -35,7 +37,8 @@ export class Restorer {
   private readonly warn: (text: string) => void;
   private readonly partitionCounts = new Map<string, number>();
   private readonly placements = new Map<string, KeyPlacement>();
-  private readonly writable = new Set<string>();
+  /** Results of `openTarget` that took requests. */
+  private readonly targets = new Map<string, number | string>();
 
   constructor(admin: Admin, originals: Originals, warn: (text: string) => void) {
     this.admin = admin;
@@ -49,15 +52,8 @@ export class Restorer {
     const topic = to ?? context?.origin.topic ?? "";
     const doubt = to === undefined ? originDoubt(context) : null;
     if (doubt !== null) return doubt;
-    // Anyone who can write a dead letter chooses this name.
-    if (!isTopicName(topic))
-      return "No header names a valid origin. Name it (--dlq-header topic=NAME), or choose a topic (--to).";
-    if (topic === dead.topic || internalContents([topic]).length > 0 || isLedger(topic))
-      return `${topic} is internal, or the dead-letter topic itself. Choose another topic (--to).`;
-    if (!this.writable.has(topic)) await requireTopicRight(this.admin, "write", topic);
-    this.writable.add(topic);
-    const count = await this.partitionCount(topic);
-    if (count === 0) return `Topic ${topic} does not exist. Create it, or choose another topic (--to).`;
+    const count = topic === dead.topic ? unusable(topic) : (this.targets.get(topic) ?? (await this.openTarget(topic)));
+    if (typeof count === "string") return count;
     const content = await this.originals.contentOf(letter);
     if (typeof content === "string") return content;
     const original = topic === context?.origin.topic ? context.origin.partition : null;
@@ -67,11 +63,25 @@ export class Restorer {
     const { key, value, headers } = content.record;
     const failed = { key, value, headers };
     const record = correction === undefined ? failed : await corrected(failed, topic, correction, this.warn);
-    if (original !== null && original < count) return { topic, partition: original, letter, content, record };
+    const bare = withoutBytes(letter);
+    if (original !== null && original < count) return { topic, partition: original, letter: bare, content, record };
     const placement = this.placements.get(topic) ?? new KeyPlacement(this.admin, topic);
     this.placements.set(topic, placement);
     const partition = key === null ? dead.partition % count : await placement.hashed(key, count);
-    return { topic, partition, isHashed: key !== null && count > 1, letter, content, record };
+    return { topic, partition, isHashed: key !== null && count > 1, letter: bare, content, record };
+  }
+
+  /** Returns the topic's partition count, or why nothing can be sent to it. */
+  private async openTarget(topic: string): Promise<number | string> {
+    // Anyone who can write a dead letter chooses this name.
+    if (!isTopicName(topic))
+      return "No header names a valid origin. Name it (--dlq-header topic=NAME), or choose a topic (--to).";
+    if (internalContents([topic]).length > 0 || isLedger(topic)) return unusable(topic);
+    await requireTopicRight(this.admin, "write", topic);
+    const count = await this.partitionCount(topic);
+    const target = count || `Topic ${topic} does not exist. Create it, or choose another topic (--to).`;
+    this.targets.set(topic, target);
+    return target;
   }
 
   /** Returns 0 if the topic does not exist, or is hidden from this user. */
@@ -84,4 +94,8 @@ export class Restorer {
     this.partitionCounts.set(topic, partitions.length);
     return partitions.length;
   }
+}
+
+function unusable(topic: string): string {
+  return `${topic} is internal, or the dead-letter topic itself. Choose another topic (--to).`;
 }

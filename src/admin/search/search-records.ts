@@ -17,6 +17,7 @@ type ReaderOptions = Pick<
 export interface SearchOptions extends Partial<ReaderOptions> {
   /** Default: all records match. */
   readonly matches?: StepOptions["matches"];
+  readonly skips?: NonNullable<StepOptions["skips"]>;
   /** Time of the first record to read in each partition, in ms since 1970. */
   readonly since?: number | undefined;
   /** Called between fetches with the number of offsets that were searched, and of all offsets to search. */

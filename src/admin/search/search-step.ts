@@ -42,6 +42,8 @@ export interface StepOptions
   extends StepRequest,
     Pick<ReadOptions, "isolation" | "prepare" | "onGap" | "onStorageError"> {
   readonly matches: (record: ReadRecord) => boolean;
+  /** Called first, with the cursor at the record. Skipping a record here costs much less than in `matches`. */
+  readonly skips?: (record: RecordCursor) => boolean;
   /** Receives each match instead of the result. Returns whether to continue. */
   readonly onMatch?: (record: ReadRecord) => boolean | Promise<boolean>;
   /** Time after which a failing partition is given up, in ms. */
@@ -166,6 +168,10 @@ class SearchStep {
     const { partition } = cursor;
     while (batch.next() && batch.offset < cursor.end) {
       if (batch.offset < cursor.next) continue;
+      if (options.skips?.(batch)) {
+        this.turnBytes += batch.end - batch.start;
+        continue;
+      }
       const { offset, timestamp, exactTimestamp, key, value, headers } = batch;
       const record = { topic, partition, offset, timestamp, exactTimestamp, key, value, headers };
       if (!options.isNewestFirst || cursor.timestamp === undefined) cursor.timestamp = timestamp;

@@ -82,7 +82,7 @@ async function resendStep(cluster: ServedCluster, request: ResendRequest): Promi
   const { topic, to, value, subject, ranges } = request;
   const format = subject === undefined ? "text" : parseSchemaChoice(subject);
   const bytes = value === undefined ? undefined : await encodeField("value", value, format, registry);
-  const deadline = target.runtime.wallMs() + STEP_MS;
+  let deadline: number | undefined;
   const options = {
     to,
     correction: bytes && { value: bytes, hasSchemaId: subject !== undefined, isRaw: request.raw === true, registry },
@@ -90,7 +90,11 @@ async function resendStep(cluster: ServedCluster, request: ResendRequest): Promi
     failedAgain: request.failedAgain === true,
     force: request.force === true,
     overwrite: request.overwrite === true,
-    onRound: (): boolean => target.runtime.wallMs() < deadline,
+    onRound(): boolean {
+      // The first round reads the ledger and a compacted origin, so a step that ended with it would achieve little.
+      deadline ??= target.runtime.wallMs() + STEP_MS;
+      return target.runtime.wallMs() < deadline;
+    },
   };
   const ports = await target.recordPorts();
   return target.as("holdfast-console", async (admin) => {
