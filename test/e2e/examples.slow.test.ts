@@ -8,6 +8,7 @@ import { Apis } from "../../src/core/protocol/apis.ts";
 import { filesBelow, read, root } from "../house/source.ts";
 import { type Program, Project } from "../support/project.ts";
 import { sample, unlessAllVariants } from "../support/variants.ts";
+import { needsMachines } from "./machines/guides.ts";
 
 // Runs the commands and examples from the README and the guides exactly as printed, in a project
 // that has the package installed. The examples on a page share one session.
@@ -45,8 +46,6 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
     "test/interop/admin-tools.test.ts",
   "npx --no-install holdfast acl create --principal User:backup --operation cluster-action --on-cluster":
     "test/e2e/backup-nodes.long.test.ts",
-  "npx --no-install holdfast backup restore backups --id 1 --config server.properties":
-    "test/e2e/backup-nodes.long.test.ts",
   'npx --no-install holdfast recover --from-bucket --set rsm.config.dir="$PWD/remote" --data-dir recovered':
     "test/e2e/recover-bucket.slow.test.ts",
   "npx --no-install holdfast recover --from-bucket --config server.properties": "test/e2e/recover-bucket.slow.test.ts",
@@ -79,6 +78,12 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
   "docs/guide/records.md": "npx --no-install holdfast up",
   "docs/guide/recovery.md":
     "npx --no-install holdfast up --data-dir kafka-data --topic orders:1:3\nnpx --no-install holdfast produce orders hello",
+  "docs/guide/restore.md": [
+    "rm -rf backups",
+    "npx --no-install holdfast up --data-dir restore-data --topic orders:3:3",
+    "npx --no-install holdfast produce orders hello",
+    "npx --no-install holdfast backup create backups",
+  ].join("\n"),
   "docs/guide/team.md": "npx --no-install holdfast up --secure --topic orders --topic payroll",
   "docs/guide/to-apache-kafka.md":
     "npx --no-install holdfast up --topic orders:3:3\nnpx --no-install holdfast up\nnpx --no-install holdfast produce orders hello --bootstrap-server localhost:9092",
@@ -92,6 +97,7 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
   ]
     .map((line) => `npx --no-install holdfast ${line}`)
     .join("\n"),
+  "docs/guide/upgrade.md": "npx --no-install holdfast up --topic holdfast-resent-orders-dlt:1:3",
 };
 
 /** Addresses used in the examples, in the order in which a page starts its clusters. */
@@ -123,8 +129,8 @@ const SERVERS = {
 };
 
 function runsElsewhere({ page, language, code }: Example): boolean {
-  // test/e2e/three-machines.slow.test.ts follows this page.
-  if (page === "docs/guide/three-machines.md") return true;
+  // test/e2e/three-machines.slow.test.ts runs these.
+  if (needsMachines(page, code)) return true;
   // These commands need the Kubernetes node of test/kubernetes/.
   if (page === "docs/guide/kubernetes.md") return true;
   // test/kafka-versions/moving-in.test.ts follows this page.

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { read, root } from "../house/source.ts";
 import { until } from "../support/cluster.ts";
+import { sectionsForMachines } from "./machines/guides.ts";
 import { canCreateMachines, Workstation } from "./machines/workstation.ts";
 
-const guide = read("docs/guide/three-machines.md");
 const alerts = read("deploy/alerts.yml");
 const { panels } = JSON.parse(read("deploy/dashboard.json")) as { panels: { targets: { expr: string }[] }[] };
 const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
@@ -124,12 +124,11 @@ test("the guide works on three machines", { skip }, async (context) => {
   const workstation = new Workstation();
   context.after(() => workstation.close());
   const run = (commands: string): Promise<string> => workstation.run(commands);
-  const sections = guide.split(/^## /m).filter((section) => section.includes("```sh"));
+  const sections = sectionsForMachines();
   const follow = (title: string): Promise<string> => {
-    const at = sections.findIndex((section) => section.startsWith(`${title}\n`));
+    const at = sections.findIndex((section) => section.title === title);
     assert.ok(at >= 0, title);
-    const [section] = sections.splice(at, 1);
-    return run(captures(section, /^```sh\n([\s\S]*?)^```$/gm).join(""));
+    return run(sections.splice(at, 1)[0].commands);
   };
   const get = (id: number, path: string, login = '--oauth2-bearer "$(cat metrics-token)"'): Promise<string> =>
     run(`curl -sS -w '%{http_code}' --cacert ca.pem ${login} https://kafka-${id}:9095${path}`);
@@ -138,10 +137,11 @@ test("the guide works on three machines", { skip }, async (context) => {
 
   await context.test("the new cluster is durable, and serves a client over TLS", async () => {
     for (const title of ["Install", "Create the certificates", "Configure and start"]) await follow(title);
-    assert.match(await follow("Connect"), /You can stop one node\..*Using cluster production .*hello/s);
-    await run("export HOLDFAST_CLUSTER=production");
+    assert.match(await follow("Connect"), /You can stop one node\./);
+    assert.match(await follow("Give an application a login"), /Using cluster production .*^hello$/ms);
     const audit = await run("for n in 1 2 3; do ssh root@kafka-$n cat /var/lib/holdfast/audit.log; done");
     assert.match(audit, /"event":"change".*"principal":"User:admin".*"CreateTopics".*"orders"/);
+    assert.match(audit, /"event":"login".*"principal":"User:shop"/);
     assert.match(await get(1, "/metrics"), /^holdfast_ack_after_fsync 1$/m);
   });
 
@@ -171,7 +171,7 @@ test("the guide works on three machines", { skip }, async (context) => {
       skip: unlessInstalled("prometheus"),
     },
     async () => {
-      await follow("Monitor and back up");
+      await follow("Monitor the three machines");
       const program = outputOf("sh", "-c", "command -v prometheus").trim();
       const options = "--config.file=prometheus.yml --storage.tsdb.path=data --web.listen-address=127.0.0.1:9090";
       await run(`sed -i s/15s/2s/ prometheus/prometheus.yml
@@ -209,7 +209,8 @@ test("the guide works on three machines", { skip }, async (context) => {
   });
 
   await context.test("the upgrade restarts every node", async () => {
-    assert.match(await follow("Rolling restart and rolling upgrade"), /\nsafe to stop\n$/);
+    assert.match(await follow("Rolling restart and rolling upgrade"), /You can stop one node\./);
+    assert.equal(await follow("When it is safe to stop a node"), "safe to stop\n");
     for (const id of [1, 2, 3]) assert.equal(captures(workstation.journal(id), /(The node is ready)/g).length, 2);
   });
 
@@ -240,5 +241,18 @@ test("the guide works on three machines", { skip }, async (context) => {
       assert.deepEqual(captures(stored, /(hello|again)/g).sort(), ["again", "hello"]);
     },
   );
+
+  await context.test("yesterday's backup becomes a new cluster with its records and logins", async () => {
+    await run(`holdfast backup create backups
+      holdfast produce orders today
+      holdfast backup create backups`);
+    assert.match(await follow("Choose a restore point"), /^ID +TAKEN.*^Verified backup 1 of /ms);
+    const restored = await follow("With systemd");
+    assert.equal(captures(restored, /^(Restored backup 1) /gm).length, 3, restored);
+    const [clusterId] = captures(restored, /new cluster's id is (\S+)\./g);
+    assert.match(await follow("Check the cluster"), new RegExp(`^Cluster ${clusterId},.*^hello$`, "ms"));
+    const records = await run("holdfast consume orders --from-beginning --command-config shop.properties");
+    assert.deepEqual(captures(records, /^(hello|again|today)$/gm).sort(), ["again", "hello"]);
+  });
   if (!unlessInstalled("prometheus")) assert.deepEqual(sections, [], "every section with commands was followed");
 });

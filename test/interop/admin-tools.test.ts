@@ -291,7 +291,7 @@ test("DumpLogSegments --offsets-decoder reads the coordinators' records", async 
   });
 });
 
-for (const guide of ["operations", "troubleshooting"]) {
+for (const guide of ["upgrade", "troubleshooting"]) {
   test(`the kafka-features.sh command in ${guide}.md raises the feature's level`, async () => {
     const command = /^kafka-features\.sh --bootstrap-server \S+ (.* (\S+)=(\d+))$/m.exec(
       read(`docs/guide/${guide}.md`),

@@ -9,8 +9,8 @@ done
 printf '%s\n' "127.0.0.1 localhost" "192.0.2.1 kafka-1" "192.0.2.2 kafka-2" "192.0.2.3 kafka-3" > "$SCRATCH/etc/hosts"
 printf '%s: files\n' passwd group hosts > "$SCRATCH/etc/nsswitch.conf"
 for name in ssh scp npm systemctl; do install -m 755 "$CHECKOUT/test/e2e/machines/stand-in.sh" "$SCRATCH/local/bin/$name"; done
-touch "$SCRATCH/local/bin/node" "$SCRATCH/work/holdfast.tgz"
-cp -R "$CHECKOUT/deploy" "$SCRATCH/work/"
+touch "$SCRATCH/local/bin/node"
+export CLONE=/usr/local/checkout
 
 # Gives the current mount namespace its own copies of the folders that the guide changes.
 isolate() {

@@ -20,6 +20,10 @@ case "${0##*/} $*" in
       ssh "${target%%:*}" "cat > $copy && chmod $mode $copy" < "$file"
     done
     ;;
+  "npm pack "*)
+    test -f "$2/package.json"
+    touch holdfast-0.0.0.tgz
+    ;;
   "npm install --global "*)
     test -f "${*: -1}"
     ln -sf /usr/local/checkout/bin/holdfast.js /usr/local/bin/holdfast
