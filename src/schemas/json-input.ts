@@ -1,14 +1,9 @@
+import { ARRAY, ARRAY_END, COLON, COMMA, OBJECT, OBJECT_END, QUOTE } from "./json-codes.ts";
 import { endOfString, findRepeatedName } from "./json-text.ts";
 import { type Json, JsonParser } from "./json-tree.ts";
 import { MAX_NESTING } from "./limits.ts";
 import { EncodingError } from "./typed-value.ts";
 
-const QUOTE = 34;
-const COLON = 58;
-const ARRAY = 91;
-const ARRAY_END = 93;
-const OBJECT = 123;
-const OBJECT_END = 125;
 /** Numbers of digits from which `JsonParser` may reject a number. */
 const LONG_EXPONENT_DIGITS = 10;
 const LONG_NUMBER_DIGITS = 1000;
@@ -77,7 +72,7 @@ function countWrittenMembers(text: string): number {
       if (++depth > MAX_NESTING) return -1;
     } else if (code === ARRAY_END || code === OBJECT_END) depth--;
     else if (code === 101 || code === 69) digitsLeft = LONG_EXPONENT_DIGITS;
-    else if (code === 44) digitsLeft = LONG_NUMBER_DIGITS;
+    else if (code === COMMA) digitsLeft = LONG_NUMBER_DIGITS;
   }
   return members;
 }

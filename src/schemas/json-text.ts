@@ -1,6 +1,8 @@
 // Formats JSON without parsing its values. JSON.parse would lose digits of long numbers and the
 // order of numeric keys.
 
+import { ARRAY, ARRAY_END, BACKSLASH, COLON, COMMA, OBJECT, OBJECT_END, QUOTE } from "./json-codes.ts";
+
 /** Deeper levels get no more indentation, which would otherwise grow with the square of the text's length. */
 const MAX_INDENT_LEVELS = 64;
 const WORD = /[^\s"{}[\]:,]+/y;
@@ -69,17 +71,38 @@ export function indentedLines(indented: string): JsonLine[] {
 
 /** Removes the spaces and line breaks between the tokens of valid JSON. */
 export function compactJson(text: string): string {
-  return [...tokenize(text)].join("");
+  return /[ \n\r\t]/.test(text) ? replaceOutsideStrings(text, isSpaceCode, () => "") : text;
 }
 
-/** Converts JSON numbers that JavaScript cannot represent to strings. */
+/** Converts JSON numbers that JavaScript cannot represent to strings, and removes the spaces between tokens. */
 export function quoteLongNumbers(text: string): string {
-  const parts: string[] = [];
-  for (const token of tokenize(text)) {
-    const isLong = /^[-\d]/.test(token) && !isRepresentable(token);
-    parts.push(isLong ? `"${token}"` : token);
+  const isWordCode = (code: number): boolean => code !== QUOTE && !isSpaceCode(code) && !isPunctuation(code);
+  return replaceOutsideStrings(compactJson(text), isWordCode, (word) =>
+    /^[-\d]/.test(word) && !isRepresentable(word) ? `"${word}"` : word,
+  );
+}
+
+/** Replaces each run of characters that is outside of strings and passes `isPart`. */
+function replaceOutsideStrings(
+  text: string,
+  isPart: (code: number) => boolean,
+  replace: (run: string) => string,
+): string {
+  let result = "";
+  let copied = 0;
+  for (let at = 0; at < text.length;) {
+    const from = at;
+    const code = text.charCodeAt(at);
+    at = code === QUOTE ? endOfString(text, at) : at + 1;
+    if (code === QUOTE || !isPart(code)) continue;
+    while (at < text.length && isPart(text.charCodeAt(at))) at++;
+    const run = text.slice(from, at);
+    const replacement = replace(run);
+    if (replacement === run) continue;
+    result += text.slice(copied, from) + replacement;
+    copied = at;
   }
-  return parts.join("");
+  return result + text.slice(copied);
 }
 
 /**
@@ -96,28 +119,30 @@ export function listMembers(text: string): [name: string, json: string][] {
   const isObject = text.trimStart().startsWith("{");
   let depth = 0;
   let name: string | null = null;
-  let member = "";
-  /** Index of the first character that has not been added to `member` yet; −1 if there is none. */
-  let from = -1;
+  /** Position at which the current member's value, or the whitespace before it, begins. */
+  let from = 0;
+  let hasSpaces = false;
   for (let at = 0, next = 0; at < text.length; at = next) {
-    const char = text[at];
-    next = char === '"' ? endOfString(text, at) : at + 1;
-    if (char === "}" || char === "]") depth--;
-    const isEnd = depth === 0 || (depth === 1 && char === ",");
-    const isName = isObject && name === null && char === '"';
-    if (isEnd || isName || isSpace(char) || (depth === 1 && char === ":")) {
-      if (from >= 0) member += text.slice(from, at);
-      from = -1;
-    } else if (from < 0) from = at;
-    if (isName) name = JSON.parse(text.slice(at, next)) as string;
-    if (isEnd && member !== "") {
-      members.push([name ?? String(members.length), member]);
+    const code = text.charCodeAt(at);
+    next = code === QUOTE ? endOfString(text, at) : at + 1;
+    if (code === QUOTE) {
+      if (isObject && name === null) name = parseName(text.slice(at, next));
+    } else if (code === OBJECT || code === ARRAY) {
+      if (depth++ === 0) from = next;
+    } else if (code === COLON && depth === 1) from = next;
+    else if (code === OBJECT_END || code === ARRAY_END ? --depth === 0 : code === COMMA && depth === 1) {
+      const member = hasSpaces ? compactJson(text.slice(from, at)) : text.slice(from, at);
+      if (member !== "") members.push([name ?? String(members.length), member]);
       name = null;
-      member = "";
-    }
-    if (char === "{" || char === "[") depth++;
+      from = next;
+      hasSpaces = false;
+    } else hasSpaces ||= isSpaceCode(code);
   }
   return members;
+}
+
+function parseName(json: string): string {
+  return json.includes("\\") ? (JSON.parse(json) as string) : json.slice(1, -1);
 }
 
 /** Returns the first name that occurs twice in one object of valid JSON; null if there is none. */
@@ -137,8 +162,14 @@ export function findRepeatedName(text: string): string | null {
   return null;
 }
 
-function isSpace(char: string): boolean {
-  return char === " " || char === "\n" || char === "\r" || char === "\t";
+function isSpaceCode(code: number): boolean {
+  return code === 32 || code === 10 || code === 13 || code === 9;
+}
+
+function isPunctuation(code: number): boolean {
+  return (
+    code === COMMA || code === COLON || code === OBJECT || code === OBJECT_END || code === ARRAY || code === ARRAY_END
+  );
 }
 
 export function isJson(text: string): boolean {
@@ -164,7 +195,7 @@ function isRepresentable(token: string): boolean {
 export function* tokenize(text: string): Generator<string> {
   for (let at = 0; at < text.length;) {
     const char = text[at];
-    if (isSpace(char)) {
+    if (isSpaceCode(text.charCodeAt(at))) {
       at++;
       continue;
     }
@@ -186,7 +217,7 @@ export function* tokenize(text: string): Generator<string> {
 export function endOfString(text: string, from: number): number {
   for (let quote = text.indexOf('"', from + 1); quote >= 0; quote = text.indexOf('"', quote + 1)) {
     let backslashes = 0;
-    while (text[quote - 1 - backslashes] === "\\") backslashes++;
+    while (text.charCodeAt(quote - 1 - backslashes) === BACKSLASH) backslashes++;
     if (backslashes % 2 === 0) return quote + 1;
   }
   return text.length;

@@ -1,4 +1,5 @@
 // Parses and prints JSON without losing the digits of numbers or the order of keys.
+import { ARRAY, ARRAY_END, BACKSLASH, COLON, COMMA, OBJECT, OBJECT_END, QUOTE } from "./json-codes.ts";
 import { endOfString } from "./json-text.ts";
 import { checkNesting, type PartCount, SchemaError } from "./limits.ts";
 
@@ -34,20 +35,12 @@ const NATIVE_STRING_CHARS = 128;
 /** The result of `codeAt` at the end of the text. */
 const END = -1;
 const SPACE = 32;
-const QUOTE = 34;
 const PLUS = 43;
-const COMMA = 44;
 const MINUS = 45;
 const POINT = 46;
 const SLASH = 47;
 const ZERO = 48;
 const NINE = 57;
-const COLON = 58;
-const ARRAY = 91;
-const BACKSLASH = 92;
-const ARRAY_END = 93;
-const OBJECT = 123;
-const OBJECT_END = 125;
 
 /** Parses JSON. Throws a `SchemaError` with the position if it is invalid or nested too deeply. */
 export function parseJsonTree(text: string, options?: JsonOptions): Json {

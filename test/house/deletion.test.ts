@@ -62,6 +62,7 @@ const HOLDS_NO_DATA = [
   "src/runtime/faults/",
   "src/runtime/process/code-cache.ts",
   "src/cli/container/",
+  "src/cli/input/record-spool.ts",
   "src/cli/launch/",
   "src/cluster/control.ts",
   "src/cluster/engines/",

@@ -40,8 +40,7 @@ export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): Recor
       "To send each JSON value as a whole, use --input json-values.",
     );
   const { key = null, value, headers = null, timestamp } = found as Record<string, unknown>;
-  checkFields(found, text, FIELDS, ignored);
-  const originalText = (name: string) => () => parseMembers(text).get(name) as string;
+  const originalText = checkFields(found, text, FIELDS, ignored);
   return {
     key: fieldBytes("key", key, originalText("key")),
     value: fieldBytes("value", value, originalText("value")),
@@ -56,13 +55,24 @@ function parseTimestamp(timestamp: unknown, ignored: IgnoredInput): Pick<RecordI
   return {};
 }
 
-/** Collects the unknown fields. Throws a `Failure` if a field repeats, because `JSON.parse` keeps only the last. */
-function checkFields(found: object, text: string, known: ReadonlySet<string>, ignored: IgnoredInput): void {
+/**
+ * Collects the unknown fields, and returns a function that finds the JSON text of a field. Throws a
+ * `Failure` if a field repeats, because `JSON.parse` keeps only the last.
+ */
+function checkFields(
+  found: object,
+  text: string,
+  known: ReadonlySet<string>,
+  ignored: IgnoredInput,
+): (name: string) => () => string {
   const names = Object.keys(found);
   for (const name of names) if (!known.has(name)) ignored.fields.add(name);
-  const written = listMembers(text).map(([name]) => name);
-  if (written.length > names.length)
+  const members = listMembers(text);
+  if (members.length > names.length) {
+    const written = members.map(([name]) => name);
     throw new Failure(`the field ${JSON.stringify(written.find((name, at) => written.indexOf(name) < at))} repeats.`);
+  }
+  return (name) => () => members.find(([each]) => each === name)?.[1] as string;
 }
 
 /** Returns whether JSON is meant as a record rather than as its value, even if it lacks "value". */
@@ -91,8 +101,7 @@ function isKcatEnvelope(found: unknown): found is Record<string, unknown> {
 
 function parseKcatRecord(found: Record<string, unknown>, text: string, ignored: IgnoredInput): RecordInput {
   const { key = null, payload, headers = null, ts } = found;
-  checkFields(found, text, KCAT_FIELDS, ignored);
-  const originalText = (name: string) => () => parseMembers(text).get(name) as string;
+  const originalText = checkFields(found, text, KCAT_FIELDS, ignored);
   return {
     key: fieldBytes("key", key, originalText("key")),
     value: fieldBytes("payload", payload, originalText("payload")),
@@ -158,8 +167,7 @@ function parseHeaders(headers: unknown, originalText: () => string): NonNullable
 function fieldBytes(subject: string, field: unknown, originalText: () => string): Uint8Array | null {
   if (field === null) return null;
   if (typeof field === "string") return textBytes(subject, field);
-  const names = Object.keys(Object(field)).join();
-  if (names === "base64") {
+  if (Object.hasOwn(Object(field), "base64") && Object.keys(Object(field)).length === 1) {
     const { base64 } = field as { base64: unknown };
     if (typeof base64 === "string" && isBase64(base64)) return new Uint8Array(Buffer.from(base64, "base64"));
     throw new Failure(`${subject} contains invalid Base64.`);

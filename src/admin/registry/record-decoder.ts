@@ -3,7 +3,7 @@ import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "
 import type { ReadRecord } from "../records/record-reader.ts";
 import type { DecodedParts } from "../search/record-view.ts";
 import type { RegistryAccess } from "./registry-access.ts";
-import type { SchemaRegistry } from "./schema-registry.ts";
+import type { SchemaKey, SchemaRegistry } from "./schema-registry.ts";
 
 /**
  * Number of lookups without a decoded record after which no more schemas are requested. Binary data
@@ -54,15 +54,13 @@ export class RecordDecoder {
 
   /** Loads the schemas that `decode` needs for a record. Returns null if there is nothing to wait for. */
   readonly prepare = (record: ReadRecord): Promise<void> | null => {
-    if (this.parts.every((part) => framed(record, part) === null)) return null;
-    const keys = this.parts.flatMap((part) => {
+    const keys: (SchemaKey & { readonly isGuess: boolean })[] = [];
+    for (const part of this.parts) {
       const named = framed(record, part);
-      const key =
-        named?.id == null ? null : { id: named.id, subject: `${record.topic}-${part}`, isGuess: isGuess(named) };
-      return key === null || this.registry?.isLoaded(key) || this.fruitlessLookups[part]++ >= MAX_FRUITLESS_LOOKUPS
-        ? []
-        : key;
-    });
+      if (named?.id == null) continue;
+      const key = { id: named.id, subject: `${record.topic}-${part}`, isGuess: isGuess(named) };
+      if (!this.registry?.isLoaded(key) && this.fruitlessLookups[part]++ < MAX_FRUITLESS_LOOKUPS) keys.push(key);
+    }
     if (keys.length === 0 || this.prepared === placeOf(record)) return null;
     const place = placeOf(record);
     this.prepared = place;

@@ -1,7 +1,6 @@
-import { isUtf8 } from "node:buffer";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
-import { findRepeatedName } from "../../schemas/json-text.ts";
+import { JsonInput } from "../../schemas/json-input.ts";
 import type { Outline } from "../../schemas/outline.ts";
 import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.ts";
 import { DecodingError } from "../../schemas/shown-value.ts";
@@ -10,15 +9,17 @@ import type { RegistryAccess } from "./registry-access.ts";
 import { parseSchemaChoice } from "./schema-choice.ts";
 import { type SchemaEncoder, SchemaRegistry } from "./schema-registry.ts";
 
-const UTF8 = new TextDecoder();
+const UTF8 = new TextDecoder("utf-8", { fatal: true });
 
-/** Encodes the JSON in a record's key and value. Throws a `Failure` that names the record as `place`. */
-export type RecordEncoder = <R extends RecordInput>(record: R, place: string) => R;
+/** Encodes the JSON in a record's key and value. Throws a `Failure` that names the record as `place`, which may be its number. */
+export type RecordEncoder = <R extends RecordInput>(record: R, place: string | number) => R;
 
 interface SchemaChoices {
   readonly schema?: string;
   readonly keySchema?: string;
 }
+
+type ChosenEncoder = SchemaEncoder & { readonly choice: string };
 
 export interface RecordSchemas {
   readonly encode: RecordEncoder;
@@ -40,14 +41,8 @@ export async function recordSchemas(
   return {
     encode: (record, place) => ({
       ...record,
-      key:
-        key && record.key
-          ? encodePart(key, record.key, `The key of ${place} does not match ${keySchema}.`)
-          : record.key,
-      value:
-        value && record.value
-          ? encodePart(value, record.value, `The value of ${place} does not match ${schema}.`)
-          : record.value,
+      key: key && record.key ? encodePart(key, record.key, "key", place) : record.key,
+      value: value && record.value ? encodePart(value, record.value, "value", place) : record.value,
     }),
     decode: async (record) => ({
       key: await decodePart(registry, keySchema, record, "key"),
@@ -62,7 +57,7 @@ export async function recordSchemas(
     },
     takesKey(json) {
       try {
-        return key?.encode(json) !== undefined;
+        return key?.encode(new JsonInput(json)) !== undefined;
       } catch (error) {
         if (!(error instanceof EncodingError)) throw error;
         return false;
@@ -76,11 +71,12 @@ export async function recordEncoder(access: RegistryAccess, choices: SchemaChoic
   return (await recordSchemas(access, choices)).encode;
 }
 
-async function loadEncoder(registry: SchemaRegistry, choice: string | undefined): Promise<SchemaEncoder | undefined> {
+async function loadEncoder(registry: SchemaRegistry, choice: string | undefined): Promise<ChosenEncoder | undefined> {
   if (choice === undefined) return undefined;
-  return registry.encoder(parseSchemaChoice(choice)).catch((error: unknown) => {
+  const encoder = await registry.encoder(parseSchemaChoice(choice)).catch((error: unknown) => {
     throw error instanceof EncodingError ? new Failure(error.message) : error;
   });
+  return { ...encoder, choice };
 }
 
 async function decodePart(
@@ -98,17 +94,30 @@ async function decodePart(
   return json;
 }
 
-function encodePart({ encode }: SchemaEncoder, json: Uint8Array, mismatch: string): Uint8Array {
+function encodePart(
+  { encode, choice }: ChosenEncoder,
+  json: Uint8Array,
+  part: SchemaPart,
+  place: string | number,
+): Uint8Array {
   try {
-    if (!isUtf8(json)) throw new EncodingError("It is not UTF-8.");
-    const text = UTF8.decode(json);
-    const encoded = encode(text);
-    const repeated = findRepeatedName(text);
+    const input = new JsonInput(textOf(json));
+    const encoded = encode(input);
+    const repeated = input.repeatedName();
     if (repeated !== null)
       throw new EncodingError(`The field ${JSON.stringify(repeated)} repeats, so a value would be lost.`);
     return encoded;
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
-    throw new Failure(`${mismatch} ${error.message}`, "", ExitCode.usage);
+    const record = typeof place === "number" ? `record ${place}` : place;
+    throw new Failure(`The ${part} of ${record} does not match ${choice}. ${error.message}`, "", ExitCode.usage);
+  }
+}
+
+function textOf(json: Uint8Array): string {
+  try {
+    return UTF8.decode(json);
+  } catch {
+    throw new EncodingError("It is not UTF-8.");
   }
 }

@@ -1,8 +1,10 @@
-import { concatBytes } from "../../core/base/bytes.ts";
+import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { contextOf } from "../../registry/subject-names.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { setTimeout, wallMs } from "../../runtime/time/real-time.ts";
+import { ByteWriter } from "../../schemas/byte-writer.ts";
 import type { Codec } from "../../schemas/codec.ts";
+import { JsonInput } from "../../schemas/json-input.ts";
 import { compactJson } from "../../schemas/json-text.ts";
 import { MISREADING_ADVICE } from "../../schemas/levels.ts";
 import { MAX_REFERENCES } from "../../schemas/limits.ts";
@@ -34,6 +36,8 @@ const UNKNOWN_RETRY_MS = 300_000;
 const MAX_CONCURRENT = 8;
 /** Maximum number of schemas kept in memory. Schemas are evicted in the order they were loaded. */
 const MAX_KNOWN = 2_000;
+const NOT_DECODED: DecodedValue = { name: "", value: null };
+const UTF8 = new TextDecoder();
 
 export interface Registration {
   readonly id: number;
@@ -62,7 +66,7 @@ export interface Decoded {
 
 export interface SchemaEncoder {
   /** Throws an `EncodingError` if the JSON does not match the schema. */
-  encode(json: string): Uint8Array;
+  encode(json: JsonInput): Uint8Array;
   /** Throws a `DecodingError` if the schema is invalid. */
   outline(): Outline;
 }
@@ -275,26 +279,38 @@ export class SchemaRegistry {
   /** Decodes a key or value. `load` must have been called for its schema. */
   decode(named: DataWithSchemaId, subject: string): Decoded {
     const { id, inHeader } = named;
-    const known = id === null ? { problem: named.problem } : this.known.get(cacheKey({ id, subject }));
-    if (known === undefined || "problem" in known) {
-      const problem = known?.problem ?? "The schema was not loaded.";
-      return { id, inHeader, type: "", name: "", value: null, problem };
-    }
-    const { type, decode } = known.schema;
-    try {
-      return { id, inHeader, type, problem: null, ...decode(named) };
-    } catch (error) {
-      if (!(error instanceof DecodingError)) throw error;
-      const problem = `The data does not match schema ${id} (${type}): ${error.message}.`;
-      return { id, inHeader, type, name: "", value: null, problem };
-    }
+    const { type, problem, decoded } = this.tryDecode(named, subject);
+    return { id, inHeader, type, problem, ...decoded };
   }
 
   /** Like `decode`, but returns JSON on one line. Data that is JSON keeps the digits of its numbers. */
   decodeToJson(named: DataWithSchemaId, subject: string): Omit<Decoded, "value"> & { readonly json: string } {
-    const { value, ...about } = this.decode(named, subject);
-    const isJson = about.type === "JSON" && about.problem === null;
-    return { ...about, json: isJson ? compactJson(new TextDecoder().decode(named.body)) : JSON.stringify(value) };
+    const { id, inHeader, body } = named;
+    const { type, problem, decoded } = this.tryDecode(named, subject);
+    const { name, doubt, isRenumbered } = decoded;
+    const json = type === "JSON" && problem === null ? compactJson(UTF8.decode(body)) : JSON.stringify(decoded.value);
+    const about = { id, inHeader, type, problem, name, json };
+    return (doubt ?? isRenumbered)
+      ? { ...about, ...(doubt && { doubt }), ...(isRenumbered && { isRenumbered }) }
+      : about;
+  }
+
+  private tryDecode(
+    named: DataWithSchemaId,
+    subject: string,
+  ): Pick<Decoded, "type" | "problem"> & { readonly decoded: DecodedValue } {
+    const { id } = named;
+    const known = id === null ? { problem: named.problem } : this.known.get(cacheKey({ id, subject }));
+    if (known === undefined || "problem" in known)
+      return { type: "", problem: known?.problem ?? "The schema was not loaded.", decoded: NOT_DECODED };
+    const { type, decode } = known.schema;
+    try {
+      return { type, problem: null, decoded: decode(named) };
+    } catch (error) {
+      if (!(error instanceof DecodingError)) throw error;
+      const problem = `The data does not match schema ${id} (${type}): ${error.message}.`;
+      return { type, problem, decoded: NOT_DECODED };
+    }
   }
 
   /** Returns the times, decimals and UUIDs of data that `decode` has accepted; undefined if its schema has none. */
@@ -309,7 +325,7 @@ export class SchemaRegistry {
    */
   async encode(choice: SchemaChoice, json: string): Promise<Uint8Array> {
     const { encode } = await this.encoder(choice);
-    return withTimeLimit(json.length, () => encode(json), throwTooSlow);
+    return withTimeLimit(json.length, () => encode(new JsonInput(json)), throwTooSlow);
   }
 
   /** Like `encode`, but loads the schema once for many values. */
@@ -324,9 +340,15 @@ export class SchemaRegistry {
       if (id === undefined || schema === undefined)
         throw new EncodingError(`${this.shownUrl} returned no schema for ${subject}.`);
       const codec = await this.encodingCodec(stored);
-      const encode = (json: string): Uint8Array => {
+      const prefix = prependSchemaId(id, EMPTY_BYTES);
+      const out = new ByteWriter();
+      const encode = (json: JsonInput): Uint8Array => {
         try {
-          return prependSchemaId(id, codec.encode(json, message));
+          // An error or a time limit may have left a part of the previous value.
+          out.rewind(0);
+          out.bytes(prefix);
+          codec.write(json, out, message);
+          return out.take();
         } catch (error) {
           throw asEncodingError(error);
         }

@@ -29,10 +29,21 @@ const FALSE = /^(false|f|no|n|0|falsch|faux|falso|onwaar)$/i;
 const NO_VALUE = /^(|null|\\N|#?N\/A|NA)$/i;
 const TIME_KINDS = ["date", "instant", "local", "time"] as const;
 
+/** A column that is not left out, with the facts about its field that each cell needs. */
+interface Column {
+  readonly at: number;
+  readonly field: FieldOutline;
+  /** The field's name as JSON, and a colon. */
+  readonly prefix: string;
+  /** The field's symbols by their lower-case form. */
+  readonly symbols: ReadonlyMap<string, readonly string[]>;
+  readonly timeKinds: readonly (typeof TIME_KINDS)[number][];
+  readonly isNumeric: boolean;
+}
+
 /** Converts the rows of a table to the JSON that a schema expects. */
 export class CsvFields {
-  /** The field of each column; undefined if the column is left out. */
-  private readonly fields: readonly (FieldOutline | undefined)[];
+  private readonly columns: readonly Column[];
   private readonly quotesNumbers: boolean;
   private readonly numbers: CsvNumbers;
   private readonly times: CsvTimes;
@@ -42,7 +53,7 @@ export class CsvFields {
 
   /** Throws a `Failure` if the columns do not fit the fields. A name is null if its column is skipped. */
   constructor(names: readonly (string | null)[], outline: Outline, context: TableContext) {
-    this.fields = fieldsOf(names, outline, context);
+    this.columns = fieldsOf(names, outline, context).flatMap((field, at) => (field ? columnOf(field, at) : []));
     this.onNote = context.onNote;
     this.quotesNumbers = outline.takesQuotedNumbers;
     // Where the comma is the decimal mark, spreadsheets use another separator.
@@ -53,12 +64,12 @@ export class CsvFields {
 
   /** Throws a `Failure` if a cell is ambiguous. An invalid cell stays a string, which the schema then rejects. */
   toJson(cells: readonly string[]): string {
-    const members: string[] = [];
-    for (const [at, field] of this.fields.entries()) {
-      const json = field && this.convert(cells[at], field);
-      if (field !== undefined && json !== undefined) members.push(`${JSON.stringify(field.name)}:${json}`);
+    let members = "";
+    for (const column of this.columns) {
+      const json = this.convert(cells[column.at], column);
+      if (json !== undefined) members += (members === "" ? "" : ",") + column.prefix + json;
     }
-    return `{${members.join(",")}}`;
+    return `{${members}}`;
   }
 
   private noteOnce(subject: string, text: string): void {
@@ -67,18 +78,18 @@ export class CsvFields {
   }
 
   /** Returns a cell as JSON; undefined to omit the field. */
-  private convert(cell: string, field: FieldOutline): string | undefined {
+  private convert(cell: string, { field, symbols, timeKinds, isNumeric }: Column): string | undefined {
     if (field.takesText(cell)) return JSON.stringify(cell);
     const { name, kinds } = field;
     const text = cell.trim();
     if (text !== "" && text !== cell && field.takesText(text)) return JSON.stringify(text);
-    const symbols = [...new Set(field.symbols)].filter((each) => each.toLowerCase() === text.toLowerCase());
-    if (symbols.length === 1) return JSON.stringify(symbols[0]);
-    if (NO_VALUE.test(text) && kinds.has("null")) return "null";
-    if (NO_VALUE.test(text) && field.isOptional && (text === "" || /^(null|\\N)$/i.test(text))) return undefined;
-    const isNumeric = kinds.has("number") || kinds.has("integer");
-    for (const kind of TIME_KINDS) {
-      if (!kinds.has(kind)) continue;
+    const similar = symbols.size === 0 ? undefined : symbols.get(text.toLowerCase());
+    if (similar?.length === 1) return JSON.stringify(similar[0]);
+    if (NO_VALUE.test(text)) {
+      if (kinds.has("null")) return "null";
+      if (field.isOptional && (text === "" || /^(null|\\N)$/i.test(text))) return undefined;
+    }
+    for (const kind of timeKinds) {
       const written = isNumeric ? text : this.serials.read(text, name, kind);
       const time = this.times.read(written, name, kind);
       if (time !== undefined) return JSON.stringify(time);
@@ -93,6 +104,18 @@ export class CsvFields {
     const isNested = (kinds.has("list") && text.startsWith("[")) || (kinds.has("object") && text.startsWith("{"));
     return isNested && isJson(text) ? text : JSON.stringify(text === "" ? cell : text);
   }
+}
+
+function columnOf(field: FieldOutline, at: number): Column {
+  const { name, kinds, symbols } = field;
+  return {
+    at,
+    field,
+    prefix: `${JSON.stringify(name)}:`,
+    symbols: Map.groupBy(new Set(symbols), (each) => each.toLowerCase()),
+    timeKinds: TIME_KINDS.filter((kind) => kinds.has(kind)),
+    isNumeric: kinds.has("number") || kinds.has("integer"),
+  };
 }
 
 /** Returns undefined if the schema has no fields. */

@@ -1,5 +1,5 @@
-import { CsvError, parse } from "csv-parse/sync";
 import { Failure } from "../../runtime/failure.ts";
+import { CsvSplitter, type CsvRow as Row } from "./csv-splitter.ts";
 
 /** Position and format of the table in a CSV file. */
 export interface CsvLayout {
@@ -21,8 +21,6 @@ export interface HeaderClues {
   countFields(cells: readonly string[]): number;
 }
 
-/** Line endings in the order in which they are tried. CR LF must come before CR. */
-export const LINE_ENDS = ["\r\n", "\n", "\r"];
 const SEPARATORS = [",", ";", "\t", "|"];
 /**
  * Number of rows to search for a table. If none is found, the file is treated as a single column.
@@ -57,10 +55,11 @@ export function detectLayout(
     /^"?sep=(.)"?(?:\r\n|\n|\r)/i.exec(lines.subarray(0, 16).toString("latin1")) ?? [];
   const givenSeparator = separator ?? fileSeparator;
   const firstLine = givenLine ?? (named === "" ? 1 : 2);
-  const start = startOfLine(lines, firstLine);
+  const text = lines.toString("utf8", startOfLine(lines, firstLine));
+  // Text after closing quotation marks is reported when the table is read.
   const splits = (givenSeparator === null ? SEPARATORS : [givenSeparator]).map((each) => ({
     separator: each,
-    rows: firstRows(lines.subarray(start), each),
+    rows: new CsvSplitter(each, 1, false).split(text, true, MAX_ROWS),
   }));
   const byFields = clues && givenLine === undefined ? tableByFields(splits, clues, isLastChunk) : undefined;
   const found: (Pick<Table, "separator"> & Partial<Table> & { readonly header: Row }) | null =
@@ -81,7 +80,7 @@ export function detectLayout(
     );
   return {
     separator: found.separator,
-    headerOffset: start + header.at,
+    headerOffset: startOfLine(lines, headerLine),
     headerLine,
     wideTitles: splits
       .flatMap((each) => (each.separator === found.separator ? each.rows : []))
@@ -96,12 +95,6 @@ function startOfLine(bytes: Buffer, line: number): number {
   for (let current = 1; current < line && at < bytes.length; at++)
     if (bytes[at] === LINE_FEED || (bytes[at] === CARRIAGE_RETURN && bytes[at + 1] !== LINE_FEED)) current++;
   return at;
-}
-
-interface Row {
-  readonly cells: readonly string[];
-  readonly at: number;
-  readonly line: number;
 }
 
 /** The first rows, split with one candidate separator. */
@@ -186,43 +179,6 @@ function chooseTable(tables: readonly Table[]): (Table & { readonly header: Row 
       "Use --separator to choose one.",
     );
   return { ...best, header };
-}
-
-/**
- * Returns up to `MAX_ROWS` complete rows. Ignores text after closing quotation marks, because it
- * is reported when the table is read.
- */
-function firstRows(lines: Buffer, separator: string): Row[] {
-  const rows: Row[] = [];
-  let at = 0;
-  let line = 1;
-  try {
-    parse(lines, {
-      delimiter: separator,
-      record_delimiter: LINE_ENDS,
-      relax_column_count: true,
-      relax_quotes: true,
-      to: MAX_ROWS,
-      on_record: (cells: string[], { bytes }) => {
-        rows.push({ cells, at, line });
-        at = bytes;
-        line += countLines(cells);
-        return null;
-      },
-    });
-  } catch (error) {
-    if (!(error instanceof CsvError)) throw error;
-  }
-  return rows;
-}
-
-/**
- * Returns the number of lines that a row occupies, because quoted cells may contain line breaks.
- */
-export function countLines(cells: readonly string[]): number {
-  let count = 1;
-  for (const cell of cells) if (/[\r\n]/.test(cell)) count += cell.split(/\r\n|\r|\n/).length - 1;
-  return count;
 }
 
 /** Returns a printable name for the separator, for messages. */

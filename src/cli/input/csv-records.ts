@@ -6,9 +6,11 @@ import { Failure } from "../../runtime/failure.ts";
 import type { Outline } from "../../schemas/outline.ts";
 import { type CellOptions, CsvFields, headerClues } from "./csv-fields.ts";
 import { type CsvLayout, detectLayout, separatorName } from "./csv-layout.ts";
-import { type CsvRow, CsvTable } from "./csv-table.ts";
+import type { CsvRow } from "./csv-splitter.ts";
+import { CsvTable } from "./csv-table.ts";
 import { withEnd } from "./input-encoding.ts";
 import { type KeyFormat, keyBytes } from "./number-keys.ts";
+import { type Encode, inLine, RecordConverter } from "./record-converter.ts";
 
 /** How cells become records. Other formats of input use only `outline`, `encode` and `onNote`. */
 export interface CsvOptions extends CellOptions {
@@ -20,8 +22,7 @@ export interface CsvOptions extends CellOptions {
   readonly outline?: Outline;
   /** Returns whether the keys have a schema that takes this JSON. */
   readonly takesKey?: (json: string) => boolean;
-  /** Applies the schemas to a record. Throws a `Failure` if it does not match. */
-  readonly encode?: (record: RecordInput) => RecordInput;
+  readonly encode?: Encode;
   onNote(text: string): void;
 }
 
@@ -70,11 +71,9 @@ export async function* recordsOfCsv(
       columns = new Columns(layout, format);
       bytes = start.subarray(layout.headerOffset);
     }
-    const { rows, problem } = await table.read(bytes, isLastChunk);
-    const records: RecordInput[] = [];
-    const failure = (columns as Columns).addRecords(rows, records) ?? problem;
-    if (records.length > 0) yield records;
-    if (failure !== null) throw failure;
+    const { rows, problem } = table.read(bytes, isLastChunk);
+    yield* (columns as Columns).convert(rows);
+    if (problem !== null) throw problem;
   }
 }
 
@@ -82,6 +81,7 @@ export async function* recordsOfCsv(
 class Columns {
   private readonly layout: CsvLayout;
   private readonly format: CsvFormat;
+  private readonly converter: RecordConverter<CsvRow>;
   private names: readonly string[] | null = null;
   /** Converts the cells of a row to the record's value. */
   private toJson: (cells: readonly string[]) => string = () => "";
@@ -94,24 +94,21 @@ class Columns {
   constructor(layout: CsvLayout, format: CsvFormat) {
     this.layout = layout;
     this.format = format;
+    this.converter = new RecordConverter(({ cells }) => {
+      if (cells.every((cell) => cell.trim() === "")) return null;
+      return this.toRecord(this.isCopiedTable ? cells.map(unmarkText) : cells, this.names as string[]);
+    }, format.encode);
   }
 
-  /**
-   * Adds the records of these rows to `records`. Stops at the first invalid row and returns its
-   * error.
-   */
-  addRecords(rows: readonly CsvRow[], records: RecordInput[]): Failure | null {
-    for (const { cells, line } of rows) {
-      try {
-        if (this.names === null) this.readHeader(cells);
-        else if (cells.some((cell) => cell.trim() !== ""))
-          records.push(this.toRecord(this.isCopiedTable ? cells.map(unmarkText) : cells, this.names));
-      } catch (error) {
-        if (!(error instanceof Failure)) throw error;
-        return new Failure(`line ${line}: ${error.message}`, error.advice, error.exitCode);
-      }
+  /** Like `RecordConverter.convert`. */
+  convert(rows: readonly CsvRow[]): Iterable<RecordInput[]> {
+    if (this.names !== null || rows.length === 0) return this.converter.convert(rows);
+    try {
+      this.readHeader(rows[0].cells);
+    } catch (error) {
+      throw error instanceof Failure ? inLine(rows[0].line, error) : error;
     }
-    return null;
+    return this.converter.convert(rows.slice(1));
   }
 
   private readHeader(cells: readonly string[]): void {
@@ -188,8 +185,7 @@ class Columns {
       const isString = format.takesKey?.(cell) === false && format.takesKey(quoted);
       key = keyBytes(Buffer.from(isString ? quoted : cell), format.keyFormat);
     }
-    const record = { key, value: Buffer.from(this.toJson(cells)), headers: format.headers };
-    return format.encode?.(record) ?? record;
+    return { key, value: Buffer.from(this.toJson(cells)), headers: format.headers };
   }
 }
 
@@ -204,7 +200,11 @@ function isColumnNumber(column: string, names: readonly string[]): boolean {
 /** Returns a function that converts a row to an object of strings. It omits the columns whose name is null. */
 function textObjects(names: readonly (string | null)[]): (cells: readonly string[]) => string {
   const members = names.flatMap((name, at) => (name === null ? [] : { prefix: `${JSON.stringify(name)}:`, at }));
-  return (cells) => `{${members.map(({ prefix, at }) => prefix + JSON.stringify(cells[at])).join(",")}}`;
+  return (cells) => {
+    let json = "";
+    for (const { prefix, at } of members) json += (json === "" ? "" : ",") + prefix + JSON.stringify(cells[at]);
+    return `{${json}}`;
+  };
 }
 
 /**

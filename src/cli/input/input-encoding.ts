@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { markedEncoding } from "../../core/config/file-text.ts";
 import { Failure } from "../../runtime/failure.ts";
@@ -74,7 +75,46 @@ function rejectBinaryFile(first: string, { form, isFormChosen }: EncodingOptions
 function converterFor(marked: string | undefined, { form, encoding, onNote }: EncodingOptions): Convert {
   if (marked?.startsWith("utf-16")) onNote(`The input is ${marked.toUpperCase()}. Records are sent as UTF-8.`);
   else if (form === "text" && encoding === null) return (bytes) => [bytes];
-  return strictConverter(marked ?? encoding ?? "utf-8");
+  const name = marked ?? encoding ?? "utf-8";
+  return name === "utf-8" ? utf8Checker() : strictConverter(name);
+}
+
+/** UTF-8 needs no conversion, so its bytes are only checked. */
+function utf8Checker(): Convert {
+  let line = 1;
+  let incomplete: Uint8Array = EMPTY_BYTES;
+  let isStart = true;
+  return function* (chunk, isLastChunk) {
+    const all = incomplete.length === 0 ? chunk : concatBytes([incomplete, chunk]);
+    const bytes = Buffer.from(all.buffer, all.byteOffset, isLastChunk ? all.length : endOfCharacters(all));
+    incomplete = all.subarray(bytes.length);
+    const isValid = isUtf8(bytes);
+    let end = 0;
+    for (let at = bytes.indexOf(LINE_FEED); at >= 0; at = bytes.indexOf(LINE_FEED, end), line++) {
+      if (!isValid && !isUtf8(bytes.subarray(end, at))) break;
+      end = at + 1;
+    }
+    if (isValid) end = bytes.length;
+    // Some programs add a byte order mark to a file that has one.
+    const start = isStart && markedEncoding(bytes) === "utf-8" ? UTF8_MARK_BYTES : 0;
+    isStart &&= bytes.length === 0;
+    if (end > start) yield bytes.subarray(start, end);
+    if (!isValid) throw invalidBytes(line, "utf-8");
+  };
+}
+
+/** Returns the position at which an incomplete last character of UTF-8 begins, or the length if there is none. */
+function endOfCharacters(bytes: Uint8Array): number {
+  for (let present = 1; present <= Math.min(3, bytes.length); present++) {
+    // The number of leading ones in a character's first byte is its length.
+    const ones = Math.clz32(~(bytes[bytes.length - present] << 24));
+    if (ones !== 1) return ones > present ? bytes.length - present : bytes.length;
+  }
+  return bytes.length;
+}
+
+function invalidBytes(line: number, encoding: string): Failure {
+  return new Failure(`line ${line}: invalid ${encoding.toUpperCase()}.`, ENCODING_ADVICE);
 }
 
 function strictConverter(encoding: string): Convert {
@@ -96,7 +136,7 @@ function strictConverter(encoding: string): Convert {
       }
       if (isLastChunk) text += decoder.decode();
     } catch {
-      problem = new Failure(`line ${line}: invalid ${encoding.toUpperCase()}.`, ENCODING_ADVICE);
+      problem = invalidBytes(line, encoding);
     }
     if (text !== "") yield Buffer.from(text);
     if (problem !== null) throw problem;

@@ -19,7 +19,7 @@ export async function* linesOf(
   input: AsyncIterable<Uint8Array>,
   { maxBytes, limitName }: LineLimits,
 ): AsyncGenerator<Uint8Array[]> {
-  let pending: Uint8Array[] = [];
+  const pending: Uint8Array[] = [];
   let pendingBytes = 0;
   let lineNumber = 1;
   const tooLongFailure = (bytes: number): Failure =>
@@ -28,6 +28,8 @@ export async function* linesOf(
     );
   for await (const chunk of input) {
     const lines: Uint8Array[] = [];
+    // A `Buffer` is faster to search, but slower to slice.
+    const plain = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length);
     let from = 0;
     for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, from)) {
       const bytes = pendingBytes + end - from;
@@ -35,9 +37,8 @@ export async function* linesOf(
         if (lines.length > 0) yield lines;
         throw tooLongFailure(bytes);
       }
-      pending.push(chunk.subarray(from, end));
-      lines.push(withoutCarriageReturn(concatBytes(pending)));
-      pending = [];
+      const part = plain.subarray(from, end);
+      lines.push(withoutCarriageReturn(pendingBytes === 0 ? part : concatBytes([...pending.splice(0), part])));
       pendingBytes = 0;
       from = end + 1;
       lineNumber++;
@@ -53,5 +54,5 @@ export async function* linesOf(
 }
 
 function withoutCarriageReturn(line: Uint8Array): Uint8Array {
-  return line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line;
+  return line[line.length - 1] === CARRIAGE_RETURN ? line.subarray(0, -1) : line;
 }

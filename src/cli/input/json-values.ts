@@ -1,5 +1,6 @@
 import { concatBytes } from "../../core/base/bytes.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { ARRAY, ARRAY_END, BACKSLASH, COLON, COMMA, OBJECT, OBJECT_END, QUOTE } from "../../schemas/json-codes.ts";
 
 /**
  * The bytes of one JSON value in the input. They are not parsed yet, so the value may be invalid.
@@ -8,20 +9,13 @@ export interface JsonValue {
   readonly bytes: Uint8Array;
   /** Line number at which the value begins (1-based). */
   readonly line: number;
+  readonly hasLineBreak: boolean;
 }
 
 const TAB = 9;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 const SPACE = 32;
-const QUOTE = 34;
-const COMMA = 44;
-const COLON = 58;
-const ARRAY = 91;
-const BACKSLASH = 92;
-const ARRAY_END = 93;
-const OBJECT = 123;
-const OBJECT_END = 125;
 
 /**
  * Yields the JSON values of an input. The input is either a sequence of values, each on one or more
@@ -36,7 +30,8 @@ export async function* jsonValuesOf(
 ): AsyncGenerator<JsonValue[]> {
   const splitter = new JsonSplitter(maxBytes, splitsArrays);
   for await (const chunk of input) {
-    const values = splitter.split(chunk);
+    // A `Buffer` takes longer to slice.
+    const values = splitter.split(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
     if (values.length > 0) yield values;
     splitter.checkLength();
   }
@@ -62,6 +57,7 @@ class JsonSplitter {
   private isEscaped = false;
   /** Last non-whitespace byte of the incomplete value. */
   private lastByte = 0;
+  private hasLineBreak = false;
 
   /**
    * Whether the current or last value extends to the end of its line. Outside an array, that applies
@@ -79,7 +75,7 @@ class JsonSplitter {
     const values: JsonValue[] = [];
     let from = 0;
     for (let at = 0; at < chunk.length; at++) {
-      if (this.isInString && !this.isEscaped) at = skipCharacters(chunk, at);
+      if (this.depth > 0 && !this.isEscaped) at = this.skipInside(chunk, at);
       if (at === chunk.length) break;
       const byte = chunk[at];
       if (byte === CARRIAGE_RETURN || (byte === LINE_FEED && !this.isAfterCarriageReturn)) this.line++;
@@ -145,7 +141,11 @@ class JsonSplitter {
       } else if (byte === LINE_FEED || byte === CARRIAGE_RETURN) return at;
       return -1;
     }
-    if (isWhitespace(byte)) return this.depth === 0 ? at : -1;
+    if (isWhitespace(byte)) {
+      if (this.depth === 0) return at;
+      this.hasLineBreak ||= byte === LINE_FEED || byte === CARRIAGE_RETURN;
+      return -1;
+    }
     const { lastByte } = this;
     this.lastByte = byte;
     switch (byte) {
@@ -154,8 +154,7 @@ class JsonSplitter {
       case OBJECT:
         // A new value cannot begin here, so the previous value is truncated. Ending it keeps the
         // following lines out of the error message.
-        if (lastByte !== 0 && lastByte !== COMMA && lastByte !== COLON && lastByte !== ARRAY && lastByte !== OBJECT)
-          return at;
+        if (!mayPrecedeValue(lastByte)) return at;
         if (byte === QUOTE) this.isInString = true;
         else this.depth++;
         return -1;
@@ -171,9 +170,39 @@ class JsonSplitter {
     }
   }
 
+  /**
+   * Skips the strings, numbers and separators in an object or array, which are most bytes of the input.
+   * Returns the position of the next byte that `endAfter` must see.
+   */
+  private skipInside(chunk: Uint8Array, from: number): number {
+    let { isInString, lastByte } = this;
+    let at = from;
+    for (; at < chunk.length; at++) {
+      if (isInString) {
+        at = skipCharacters(chunk, at);
+        if (at === chunk.length || chunk[at] !== QUOTE) break;
+        isInString = false;
+        continue;
+      }
+      const byte = chunk[at];
+      if (byte === SPACE) continue;
+      if (byte < SPACE || byte === OBJECT || byte === OBJECT_END || byte === ARRAY || byte === ARRAY_END) break;
+      if (byte === QUOTE) {
+        if (!mayPrecedeValue(lastByte)) break;
+        isInString = true;
+      }
+      lastByte = byte;
+    }
+    this.isInString = isInString;
+    this.lastByte = lastByte;
+    if (at > from) this.isAfterCarriageReturn = false;
+    return at;
+  }
+
   private completeValue(part: Uint8Array): JsonValue {
-    const value = { bytes: concatBytes([...this.parts, part]), line: this.valueLine };
-    this.parts.length = 0;
+    const bytes = this.parts.length === 0 ? part : concatBytes([...this.parts.splice(0), part]);
+    const value = { bytes, line: this.valueLine, hasLineBreak: this.hasLineBreak };
+    this.hasLineBreak = false;
     this.pendingBytes = 0;
     this.valueLine = 0;
     this.depth = 0;
@@ -184,14 +213,19 @@ class JsonSplitter {
   }
 }
 
-/**
- * Returns the position of the next quotation mark, backslash or control character in a string. Most
- * bytes of the input are skipped here.
- */
+/** Returns the position of the next quotation mark, backslash or control character in a string. */
 function skipCharacters(bytes: Uint8Array, from: number): number {
   let at = from;
-  while (at < bytes.length && bytes[at] !== QUOTE && bytes[at] !== BACKSLASH && bytes[at] >= SPACE) at++;
+  for (const { length } = bytes; at < length; at++) {
+    const byte = bytes[at];
+    if (byte === QUOTE || byte === BACKSLASH || byte < SPACE) break;
+  }
   return at;
+}
+
+/** `byte` is 0 at the beginning of a value. */
+function mayPrecedeValue(byte: number): boolean {
+  return byte === COLON || byte === COMMA || byte === OBJECT || byte === ARRAY || byte === 0;
 }
 
 function isWhitespace(byte: number): boolean {

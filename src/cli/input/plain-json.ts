@@ -1,10 +1,12 @@
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
+import { ARRAY } from "../../schemas/json-codes.ts";
 import { compactJson, isJson } from "../../schemas/json-text.ts";
 import { parseJsonTree } from "../../schemas/json-tree.ts";
 import type { Outline } from "../../schemas/outline.ts";
 import { type JsonValue, jsonValuesOf } from "./json-values.ts";
 
-const ARRAY = 91;
+const BYTE_ORDER_MARK_START = 0xef;
+const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Yields the JSON values of an input. An array stands for its items, unless the schema takes lists. */
 export async function* plainValuesOf(
@@ -20,9 +22,9 @@ export async function* plainValuesOf(
     const values: JsonValue[] = [];
     for (const value of batch) {
       const isArray = value.bytes[0] === ARRAY;
-      if (isArray && hasLineBreak(value.bytes)) {
+      if (isArray && value.hasLineBreak) {
         for await (const items of jsonValuesOf([value.bytes], maxBytes))
-          for (const { bytes, line } of items) values.push({ bytes, line: value.line + line - 1 });
+          for (const item of items) values.push({ ...item, line: value.line + item.line - 1 });
         continue;
       }
       values.push(value);
@@ -36,10 +38,22 @@ export async function* plainValuesOf(
   }
 }
 
-/** Returns a JSON value on one line. Throws a `Failure` with the position if it is invalid. */
-export function onOneLine({ bytes, line }: JsonValue): Uint8Array {
-  const text = Buffer.from(bytes).toString();
-  if (isJson(text)) return hasLineBreak(bytes) ? Buffer.from(compactJson(text)) : bytes;
+/**
+ * Returns a JSON value on one line. Throws the result of `invalidJson`, but may leave the check to the
+ * schema if `hasSchema`.
+ */
+export function onOneLine(value: JsonValue, hasSchema: boolean): Uint8Array {
+  const { bytes, hasLineBreak } = value;
+  // The schema's encoder would skip a byte order mark.
+  const problem = hasSchema && !hasLineBreak && bytes[0] !== BYTE_ORDER_MARK_START ? null : invalidJson(value);
+  if (problem !== null) throw problem;
+  return hasLineBreak ? Buffer.from(compactJson(UTF8.decode(bytes))) : bytes;
+}
+
+/** Returns an error with the position if a value is not JSON, and null otherwise. */
+export function invalidJson({ bytes, line }: JsonValue): Failure | null {
+  const text = UTF8.decode(bytes);
+  if (isJson(text)) return null;
   let problem = "";
   try {
     // The parser counts lines from the beginning of its text.
@@ -48,9 +62,5 @@ export function onOneLine({ bytes, line }: JsonValue): Uint8Array {
     problem = `: ${messageOf(error)}`;
   }
   const advice = line === 1 && !/^[[{]/.test(text) ? "For a table, use --input csv." : "";
-  throw new Failure(`invalid JSON${problem}.`, advice, ExitCode.usage);
-}
-
-function hasLineBreak(bytes: Uint8Array): boolean {
-  return bytes.includes(10) || bytes.includes(13);
+  return new Failure(`invalid JSON${problem}.`, advice, ExitCode.usage);
 }

@@ -20,6 +20,7 @@ import { readChecked } from "./checked-input.ts";
 import type { LineLimits } from "./input-lines.ts";
 import { keyChooser } from "./key-chooser.ts";
 import { keyBytes } from "./number-keys.ts";
+import type { Encode } from "./record-converter.ts";
 import { recordsOf } from "./record-input.ts";
 import { type LineFormat, parseLineRecord } from "./record-lines.ts";
 
@@ -229,17 +230,16 @@ function readBatches(
   check?: (record: PlacedRecord) => void,
 ): Batches {
   const format = toLineFormat(options);
-  const newEncoder = (): ((record: RecordInput) => RecordInput) => {
-    let count = 0;
-    return (record) => {
-      check?.(record);
-      return schemas?.encode(record, `record ${++count}`) ?? record;
-    };
+  const encode: Encode = (record, number) => {
+    check?.(record);
+    return schemas?.encode(record, number) ?? record;
   };
-  if (options.tombstone) return [[newEncoder()({ key: format.key, value: null, headers: format.headers })]];
+  if (options.tombstone) return [[encode({ key: format.key, value: null, headers: format.headers }, 1)]];
   const encoder = new TextEncoder();
-  if (values.length > 0)
-    return [values.map((value) => parseLineRecord(encoder.encode(value), format)).map(newEncoder())];
+  if (values.length > 0) {
+    const records = values.map((value) => parseLineRecord(encoder.encode(value), format));
+    return [records.map((record, at) => encode(record, at + 1))];
+  }
   const read = (input: AsyncIterable<Uint8Array>, isRepeat: boolean): AsyncIterable<RecordInput[]> =>
     recordsOf(input, {
       form: options.input,
@@ -260,10 +260,12 @@ function readBatches(
       keepsPartitions: options.keepPartitions === true,
       outline: schemas?.outline(),
       takesKey: schemas?.takesKey,
-      encode: newEncoder(),
+      encode,
       onNote: isRepeat ? () => undefined : note,
     });
-  return options.dryRun ? read(process.stdin, false) : readChecked(read);
+  return options.dryRun
+    ? read(process.stdin, false)
+    : readChecked(read, options.input !== "text" || schemas !== undefined);
 }
 
 function toLineFormat({ input, key, keySeparator, keyFormat, keySchema, header }: ProduceOptions): LineFormat {

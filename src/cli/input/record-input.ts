@@ -6,8 +6,9 @@ import type { CsvOptions } from "./csv-records.ts";
 import { type ImportOptions, importedRecord } from "./imported-record.ts";
 import { ENCODING_ADVICE, type InputFormat, toUtf8 } from "./input-encoding.ts";
 import { type LineLimits, linesOf } from "./input-lines.ts";
-import { jsonValuesOf } from "./json-values.ts";
-import { onOneLine, plainValuesOf } from "./plain-json.ts";
+import { type JsonValue, jsonValuesOf } from "./json-values.ts";
+import { invalidJson, onOneLine, plainValuesOf } from "./plain-json.ts";
+import { RecordConverter } from "./record-converter.ts";
 import { type LineFormat, parseLineRecord } from "./record-lines.ts";
 
 export interface RecordInputOptions extends CsvOptions, ImportOptions {
@@ -41,7 +42,7 @@ export async function* recordsOf(
   else if (form === "json-values") {
     const takesLists = outline?.takesLists === "yes" || isJsonText ? outline?.takesLists : undefined;
     const values = plainValuesOf(text, limits.maxBytes, takesLists ?? "no", onNote);
-    yield* recordsOfParts(values, options, (value) => parseLineRecord(onOneLine(value), format));
+    yield* recordsOfParts(values, options, (value) => plainRecord(value, options), invalidJson);
   } else {
     const { recordsOfCsv } = await import("./csv-records.ts");
     yield* recordsOfCsv(text, { ...options, ...format, maxBytes: limits.maxBytes });
@@ -55,29 +56,23 @@ interface Part {
   readonly line: number;
 }
 
-async function* recordsOfParts(
-  parts: AsyncIterable<readonly Part[]>,
-  { encode = (record) => record }: RecordInputOptions,
-  recordOf: (part: Part) => RecordInput | null,
+/** `diagnose` returns the deeper cause of a part's failure, or null if it finds none. */
+async function* recordsOfParts<P extends Part>(
+  parts: AsyncIterable<readonly P[]>,
+  { encode }: RecordInputOptions,
+  recordOf: (part: P) => RecordInput | null,
+  diagnose?: (part: P) => Failure | null,
 ): AsyncGenerator<RecordInput[]> {
-  for await (const batch of parts) {
-    const records: RecordInput[] = [];
-    let problem: Failure | null = null;
-    for (const part of batch) {
-      try {
-        const record = recordOf(part);
-        if (record !== null) records.push(encode(record));
-      } catch (error) {
-        if (!(error instanceof Failure)) throw error;
-        // Lines are not decoded, but a schema needs text.
-        const advice = error.advice || (isUtf8(part.bytes) ? "" : ENCODING_ADVICE);
-        problem = new Failure(`line ${part.line}: ${error.message}`, advice, error.exitCode);
-        break;
-      }
-    }
-    if (records.length > 0) yield records;
-    if (problem !== null) throw problem;
-  }
+  const converter = new RecordConverter(recordOf, encode, (part, failure) => {
+    const { message, advice, exitCode } = diagnose?.(part) ?? failure;
+    // Lines are not decoded, but a schema needs text.
+    return new Failure(message, advice || (isUtf8(part.bytes) ? "" : ENCODING_ADVICE), exitCode);
+  });
+  for await (const batch of parts) yield* converter.convert(batch);
+}
+
+function plainRecord(value: JsonValue, { outline, format }: RecordInputOptions): RecordInput {
+  return parseLineRecord(onOneLine(value, outline !== undefined), format);
 }
 
 function recordsOfLines(text: AsyncIterable<Uint8Array>, options: RecordInputOptions): AsyncGenerator<RecordInput[]> {
@@ -125,7 +120,7 @@ async function* withoutLastBlanks(
       else {
         for (const blank of blanks) parts.push(blank);
         parts.push(part);
-        blanks = [];
+        if (blanks.length > 0) blanks = [];
       }
     }
     if (parts.length > 0) yield parts;
@@ -145,14 +140,15 @@ async function* recordsOfJson(
   text: AsyncIterable<Uint8Array>,
   options: RecordInputOptions,
 ): AsyncGenerator<RecordInput[]> {
-  const { limits, keepsPartitions, format, onNote } = options;
+  const { limits, keepsPartitions, onNote } = options;
   let hasRecords: boolean | undefined;
-  yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), options, (part) => {
-    const value = part.bytes;
+  const recordOf = (part: JsonValue): RecordInput => {
     if (hasRecords === undefined) {
-      hasRecords = keepsPartitions === true || resemblesJsonRecord(value);
+      hasRecords = keepsPartitions === true || resemblesJsonRecord(part.bytes);
       if (!hasRecords) onNote('The first JSON value has no "value", so each is sent as a whole.');
     }
-    return hasRecords ? importedRecord(value, options) : parseLineRecord(onOneLine(part), format);
-  });
+    return hasRecords ? importedRecord(part.bytes, options) : plainRecord(part, options);
+  };
+  const diagnose = (part: JsonValue): Failure | null => (hasRecords === false ? invalidJson(part) : null);
+  yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), options, recordOf, diagnose);
 }

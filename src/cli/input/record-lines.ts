@@ -1,5 +1,6 @@
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { ARRAY, OBJECT, QUOTE } from "../../schemas/json-codes.ts";
 import { isJson, tokenize } from "../../schemas/json-text.ts";
 import { type KeyFormat, keyBytes } from "./number-keys.ts";
 
@@ -12,10 +13,6 @@ export interface LineFormat {
   readonly hasJsonKeys?: boolean;
   readonly headers: NonNullable<RecordInput["headers"]>;
 }
-
-const QUOTE = 34;
-const ARRAY = 91;
-const OBJECT = 123;
 
 /** Converts a line of text to a record. Throws a `Failure` if the key separator is missing. */
 export function parseLineRecord(line: Uint8Array, format: LineFormat): RecordInput {

@@ -1,3 +1,4 @@
+import { concatBytes } from "../../core/base/bytes.ts";
 import { escapeControls } from "../../core/base/control-characters.ts";
 import { withCommandPrefix } from "../invocation.ts";
 
@@ -5,6 +6,7 @@ export { counted } from "../../core/base/text.ts";
 
 /** Prints a line of data to standard output. Everything else goes to standard error. */
 export function print(line: string): void {
+  flushRecords();
   process.stdout.write(forStream(process.stdout, `${line}\n`));
 }
 
@@ -12,6 +14,25 @@ export function print(line: string): void {
 export function printBytes(bytes: Uint8Array): boolean {
   const { stdout } = process;
   return stdout.write(stdout.isTTY === true ? escapeControls(Buffer.from(bytes).toString()) : bytes);
+}
+
+const MAX_QUEUED_BYTES = 64 * 1024;
+const queued: Uint8Array[] = [];
+let queuedBytes = 0;
+
+/**
+ * Like `printBytes`, but joins records to save system calls. They are printed before the program waits for
+ * anything or prints anything else.
+ */
+export function queueBytes(bytes: Uint8Array): void {
+  if (queued.push(bytes) === 1) queueMicrotask(flushRecords);
+  queuedBytes += bytes.length;
+  if (queuedBytes >= MAX_QUEUED_BYTES) flushRecords();
+}
+
+function flushRecords(): void {
+  queuedBytes = 0;
+  if (queued.length > 0) printBytes(concatBytes(queued.splice(0)));
 }
 
 /** The codes of `bold` and `dim`, after `escapeControls`. */
@@ -29,6 +50,7 @@ export function printJson(value: unknown): void {
 }
 
 export function note(line: string): void {
+  flushRecords();
   process.stderr.write(forStream(process.stderr, withCommandPrefix(`${line}\n`)));
 }
 

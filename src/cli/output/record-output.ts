@@ -1,9 +1,12 @@
 import { Option } from "commander";
 import type { ReadRecord } from "../../admin/records/record-reader.ts";
 import type { RecordDecoder } from "../../admin/registry/record-decoder.ts";
+import { ByteWriter } from "../../schemas/byte-writer.ts";
 import { formatKey, KEY_FORMATS, type KeyFormat } from "../input/number-keys.ts";
 import { separator } from "../options.ts";
 import { textOrBase64, withDecoded, withExactTimestamp } from "./record-text.ts";
+
+const LINE_FEED = 10;
 
 /** The options that say how records are printed. */
 export interface RecordFormat {
@@ -33,10 +36,16 @@ export function recordFormatter(
   options: RecordFormat,
   decoder: Pick<RecordDecoder, "decode"> | null = null,
 ): (record: ReadRecord) => Uint8Array {
+  const out = new ByteWriter();
+  const endLine = (): Uint8Array => {
+    out.byte(LINE_FEED);
+    return out.take();
+  };
   if (options.json)
     return (record) => {
       const json = withExactTimestamp(JSON.stringify(toJson(record, options.keyFormat)), record);
-      return Buffer.from(`${withDecoded(json, decoder?.decode(record))}\n`);
+      out.text(withDecoded(json, decoder?.decode(record)));
+      return endLine();
     };
   const keySeparator = options.keySeparator === undefined ? null : new TextEncoder().encode(options.keySeparator);
   let withoutValue = 0;
@@ -50,21 +59,15 @@ export function recordFormatter(
   return (record) => {
     if (record.value === null) withoutValue++;
     const { key, value } = decoder?.decode(record) ?? {};
-    const shown = { key: key ? Buffer.from(key) : record.key, value: value ? Buffer.from(value) : record.value };
-    return formatLine(shown, keySeparator, options.keyFormat);
+    if (keySeparator !== null) {
+      const shownKey = key ? Buffer.from(key) : record.key;
+      if (shownKey !== null) out.bytes(formatKey(shownKey, options.keyFormat));
+      out.bytes(keySeparator);
+    }
+    if (value) out.text(value);
+    else if (record.value !== null) out.bytes(record.value);
+    return endLine();
   };
-}
-
-const EMPTY = new Uint8Array(0);
-const LINE_END = Uint8Array.of(10);
-
-function formatLine(
-  { key, value }: Pick<ReadRecord, "key" | "value">,
-  keySeparator: Uint8Array | null,
-  keyFormat: KeyFormat,
-): Uint8Array {
-  if (keySeparator === null) return Buffer.concat([value ?? EMPTY, LINE_END]);
-  return Buffer.concat([key === null ? EMPTY : formatKey(key, keyFormat), keySeparator, value ?? EMPTY, LINE_END]);
 }
 
 function toJson(

@@ -1,4 +1,7 @@
 import type { DecodedRecord } from "../../admin/registry/record-decoder.ts";
+
+const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
 /**
  * Returns a record's key, value or header as a JSON value: a string, or an object with Base64 if
  * the bytes are not UTF-8.
@@ -6,7 +9,7 @@ import type { DecodedRecord } from "../../admin/registry/record-decoder.ts";
 export function textOrBase64(bytes: Uint8Array | null): string | null | { base64: string } {
   if (bytes === null) return null;
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+    return UTF8.decode(bytes);
   } catch {
     // Decoding would replace the invalid bytes, whereas Base64 preserves them.
     return { base64: Buffer.from(bytes).toString("base64") };
