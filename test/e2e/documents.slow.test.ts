@@ -4,6 +4,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { KINDS } from "../../src/cli/commands/events.ts";
+import { METRICS, type MetricName } from "../../src/runtime/metrics/catalogue.ts";
 import { read } from "../house/source.ts";
 import { engine } from "../support/cluster.ts";
 import { CommandLine } from "../support/command-line.ts";
@@ -116,7 +117,7 @@ test("the guide's first client example works with only the addresses changed", a
   assert.match(await runModule("readme-client", code, "hello"), /hello/);
 });
 
-test("docs/metrics.md lists all exposed metrics", {
+test("a cluster exposes exactly the documented metrics, with no other labels", {
   skip: engine === "kafka" && "Apache Kafka has no HTTP",
 }, async () => {
   await cli.out("produce", "measured", "one");
@@ -126,6 +127,9 @@ test("docs/metrics.md lists all exposed metrics", {
   for (const { httpPort } of brokers) {
     const text = await (await fetch(`http://127.0.0.1:${httpPort}/metrics`)).text();
     for (const [, name] of text.matchAll(/^# HELP ((?:kafka|holdfast)_\S+)/gm)) exposed.add(name);
+    for (const [, name, labels] of text.matchAll(/^((?:kafka|holdfast)_\w+)\{(.*)\}/gm))
+      for (const [, label] of labels.matchAll(/(\w+)="[^"]*"/g))
+        assert.ok(METRICS[name as MetricName].labels.includes(label), `${name} has the label ${label}`);
   }
   const listed = [...read("docs/metrics.md").matchAll(/^\| `((?:kafka|holdfast)_\S+)`/gm)].map(([, name]) => name);
   // tiered.slow.test.ts compares the metrics of tiered storage.

@@ -1,10 +1,14 @@
+import { commandList } from "./command-list.ts";
+import { metricList } from "./metric-list.ts";
 import { rightsTable } from "./rights-table.ts";
 
 const START = "<!-- written by scripts/reference.mjs -->";
 const END = "<!-- end -->";
 
 /** The pages with a generated list, by their path in the repository. */
-export const GENERATED_LISTS: ReadonlyMap<string, () => string | Promise<string>> = new Map([
+export const GENERATED_LISTS = new Map<string, () => string | Promise<string>>([
+  ["docs/guide/cli.md", commandList],
+  ["docs/metrics.md", metricList],
   ["docs/rights.md", rightsTable],
 ]);
 

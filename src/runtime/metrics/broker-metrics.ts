@@ -3,7 +3,6 @@ import { apiByKey } from "../../core/protocol/apis.ts";
 import type { RaftNode } from "../../core/raft/raft-node.ts";
 import type { Partition } from "../../core/replication/partition.ts";
 import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
-import type { TopicStats } from "../../core/replication/topic-stats.ts";
 import type { ServerMetrics } from "../../core/server/front/server-metrics.ts";
 import { lacksReplica } from "../../core/server/health/cluster-findings.ts";
 import type { HoldfastNode } from "../../core/server/node.ts";
@@ -24,22 +23,10 @@ export function* exposeNode(node: HoldfastNode, idle: number, into: Exposition):
   exposeController(node, image, into);
   if (raft !== null) exposeRaft(raft, into);
   if (serverMetrics !== null) exposeRequests(serverMetrics, into);
-  into.gauge(
-    "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
-    "Fraction of time that the event loop is idle, 0 to 1.",
-    idle,
-  );
-  into.gauge(
-    "kafka_network_socketserver_networkprocessoravgidle_percent",
-    "Fraction of time that the event loop is idle, 0 to 1.",
-    idle,
-  );
-  into.gauge(
-    "kafka_log_logmanager_offlinelogdirectorycount",
-    "Failed data directories.",
-    node.status.offlineLogDirs.length,
-  );
-  into.counter("holdfast_audit_dropped_total", "Entries that the audit log could not store.", node.droppedAuditEntries);
+  into.single("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", idle);
+  into.single("kafka_network_socketserver_networkprocessoravgidle_percent", idle);
+  into.single("kafka_log_logmanager_offlinelogdirectorycount", node.status.offlineLogDirs.length);
+  into.single("holdfast_audit_dropped_total", node.droppedAuditEntries);
   yield;
   yield* exposeHealth(node, into);
   exposeDamage(node, into);
@@ -69,48 +56,26 @@ function exposeController(node: HoldfastNode, image: MetadataImage | null, into:
     }
   }
   const name = "kafka_controller_kafkacontroller";
-  into.gauge(`${name}_activecontrollercount`, "1 on the active controller, 0 elsewhere.", isActive ? 1 : 0);
-  into.gauge(
-    `${name}_offlinepartitionscount`,
-    "Partitions without a leader. 0 unless this node is the active controller.",
-    offline,
-  );
-  into.gauge(
-    `${name}_globalpartitioncount`,
-    "Partitions in the cluster. 0 unless this node is the active controller.",
-    partitions,
-  );
-  into.gauge(
-    `${name}_globaltopiccount`,
-    "Topics in the cluster. 0 unless this node is the active controller.",
-    isActive ? (image?.topics.byName.size ?? 0) : 0,
-  );
-  into.gauge(`${name}_activebrokercount`, "Unfenced brokers. 0 unless this node is the active controller.", active);
-  into.gauge(`${name}_fencedbrokercount`, "Fenced brokers. 0 unless this node is the active controller.", fenced);
-  into.counter(
-    "kafka_controller_controllerstats_uncleanleaderelections_total",
-    "Unclean leader elections while this node was the active controller.",
-    node.uncleanElections,
-  );
+  into.single(`${name}_activecontrollercount`, isActive ? 1 : 0);
+  into.single(`${name}_offlinepartitionscount`, offline);
+  into.single(`${name}_globalpartitioncount`, partitions);
+  into.single(`${name}_globaltopiccount`, isActive ? (image?.topics.byName.size ?? 0) : 0);
+  into.single(`${name}_activebrokercount`, active);
+  into.single(`${name}_fencedbrokercount`, fenced);
+  into.single("kafka_controller_controllerstats_uncleanleaderelections_total", node.uncleanElections);
 }
 
 function exposeRaft(raft: RaftNode, into: Exposition): void {
   const name = "kafka_server_raftmetrics";
   const { voted } = raft.quorum.state;
-  into.gauge(`${name}_current_leader`, "Leader of the metadata quorum; -1 if unknown.", raft.leaderId ?? -1);
-  into.gauge(`${name}_current_epoch`, "Epoch of the metadata quorum.", raft.epoch);
-  into.gauge(`${name}_current_vote`, "Candidate that this node voted for in this epoch; -1 if none.", voted?.id ?? -1);
-  into.gauge(
-    `${name}_high_watermark`,
-    "High watermark of the metadata log; -1 if unknown.",
-    raft.highWatermark === 0 ? -1 : raft.highWatermark,
-  );
-  into.gauge(`${name}_log_end_offset`, "End offset of the metadata log.", raft.logEndOffset);
+  into.single(`${name}_current_leader`, raft.leaderId ?? -1);
+  into.single(`${name}_current_epoch`, raft.epoch);
+  into.single(`${name}_current_vote`, voted?.id ?? -1);
+  into.single(`${name}_high_watermark`, raft.highWatermark === 0 ? -1 : raft.highWatermark);
+  into.single(`${name}_log_end_offset`, raft.logEndOffset);
   const state = raft.quorum.state.name;
   const stateLabel = state === "follower" && !raft.voterIds().includes(raft.nodeId) ? "observer" : state;
-  into
-    .family(`${name}_current_state`, "gauge", "1 for the current raft state of this node.")
-    .sample(1, { state: stateLabel });
+  into.family(`${name}_current_state`).sample(1, { state: stateLabel });
 }
 
 function exposeLogins(
@@ -118,48 +83,24 @@ function exposeLogins(
   into: Exposition,
 ): void {
   const name = "kafka_server_socket_server_metrics";
-  into.counter(
-    `${name}_successful_authentication_total`,
-    "Logins with SASL or a certificate.",
-    authentications.successful,
-  );
-  into.counter(`${name}_failed_authentication_total`, "Failed SASL logins and TLS handshakes.", authentications.failed);
-  into.counter(`${name}_successful_reauthentication_total`, "Renewed SASL sessions.", reauthentications.successful);
-  into.counter(`${name}_failed_reauthentication_total`, "Failed renewals of SASL sessions.", reauthentications.failed);
-  into.counter(
-    `${name}_expired_connections_killed_count`,
-    "Connections closed because their SASL session had expired.",
-    expiredConnectionsKilled,
-  );
+  into.single(`${name}_successful_authentication_total`, authentications.successful);
+  into.single(`${name}_failed_authentication_total`, authentications.failed);
+  into.single(`${name}_successful_reauthentication_total`, reauthentications.successful);
+  into.single(`${name}_failed_reauthentication_total`, reauthentications.failed);
+  into.single(`${name}_expired_connections_killed_count`, expiredConnectionsKilled);
 }
 
 function exposeRequests(metrics: ServerMetrics, into: Exposition): void {
   exposeLogins(metrics, into);
-  into.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.", metrics.connections);
-  into.counter(
-    "kafka_server_socket_server_metrics_connection_creation_total",
-    "Accepted connections.",
-    metrics.connectionsAccepted,
-  );
-  into.counter(
-    "kafka_server_socket_server_metrics_connection_close_total",
-    "Closed connections.",
-    metrics.connectionsClosed,
-  );
-  into.counter(
-    "holdfast_throttled_requests_total",
-    "Requests after which the client had to pause because of a quota.",
-    metrics.requestsThrottled,
-  );
-  into.family("kafka_network_requestmetrics_requests_total", "counter", "Requests by API.");
+  into.single("kafka_server_socket_server_metrics_connection_count", metrics.connections);
+  into.single("kafka_server_socket_server_metrics_connection_creation_total", metrics.connectionsAccepted);
+  into.single("kafka_server_socket_server_metrics_connection_close_total", metrics.connectionsClosed);
+  into.single("holdfast_throttled_requests_total", metrics.requestsThrottled);
+  into.family("kafka_network_requestmetrics_requests_total");
   forEachApi(metrics.requests, (request, value) => into.sample(value, { request }));
-  into.family(
-    "kafka_network_requestmetrics_totaltimems_sum",
-    "counter",
-    "Total time from the last byte of each request to its response, in ms.",
-  );
+  into.family("kafka_network_requestmetrics_totaltimems_sum");
   forEachApi(metrics.requestMs, (request, value) => into.sample(value, { request }));
-  into.family("kafka_network_requestmetrics_totaltimems_count", "counter", "Responses by API.");
+  into.family("kafka_network_requestmetrics_totaltimems_count");
   forEachApi(metrics.responses, (request, value) => into.sample(value, { request }));
 }
 
@@ -173,34 +114,18 @@ function* exposeReplicas(partitions: readonly Partition[], into: Exposition): It
   const led = partitions.filter((partition) => partition.isLeader);
   const count = (holds: (partition: Partition) => boolean): number => led.filter(holds).length;
   const name = "kafka_server_replicamanager";
-  into.gauge(`${name}_partitioncount`, "Replicas on this broker.", partitions.length);
-  into.gauge(`${name}_leadercount`, "Partitions that this broker leads.", led.length);
-  into.gauge(
-    `${name}_underreplicatedpartitions`,
-    "Partitions led by this broker that have an out-of-sync replica.",
-    count(isUnderReplicated),
-  );
-  into.gauge(
-    `${name}_underminisrpartitioncount`,
-    "Partitions led by this broker with fewer in-sync replicas than min.insync.replicas.",
-    count(isUnderMinIsr),
-  );
-  into.gauge(
-    `${name}_atminisrpartitioncount`,
-    "Partitions led by this broker with exactly min.insync.replicas in-sync replicas.",
-    count(isAtMinIsr),
-  );
-  into.gauge(
-    `${name}_offlinereplicacount`,
-    "Replicas in failed data directories.",
-    partitions.filter((each) => !each.isUsable).length,
-  );
-  for (const [metric, help, holds] of [
-    ["underreplicated", "1 if a replica is not in sync.", isUnderReplicated],
-    ["underminisr", "1 if there are fewer in-sync replicas than min.insync.replicas.", isUnderMinIsr],
-    ["atminisr", "1 if there are exactly min.insync.replicas in-sync replicas.", isAtMinIsr],
+  into.single(`${name}_partitioncount`, partitions.length);
+  into.single(`${name}_leadercount`, led.length);
+  into.single(`${name}_underreplicatedpartitions`, count(isUnderReplicated));
+  into.single(`${name}_underminisrpartitioncount`, count(isUnderMinIsr));
+  into.single(`${name}_atminisrpartitioncount`, count(isAtMinIsr));
+  into.single(`${name}_offlinereplicacount`, partitions.filter((each) => !each.isUsable).length);
+  for (const [metric, holds] of [
+    ["underreplicated", isUnderReplicated],
+    ["underminisr", isUnderMinIsr],
+    ["atminisr", isAtMinIsr],
   ] as const) {
-    into.family(`kafka_cluster_partition_${metric}`, "gauge", help);
+    into.family(`kafka_cluster_partition_${metric}`);
     for (const partition of led) into.partition(holds(partition) ? 1 : 0, partition.topic, partition.index);
     yield;
   }
@@ -220,30 +145,26 @@ function isAtMinIsr(partition: Partition): boolean {
 }
 
 function* exposeLogs(partitions: readonly Partition[], into: Exposition): Iterable<void> {
-  for (const [metric, help, read] of [
-    ["size", "Size of the log in bytes.", (log) => log.sizeInBytes],
-    ["logstartoffset", "Start offset of the log.", (log) => log.logStartOffset],
-    ["logendoffset", "End offset of the log.", (log) => log.logEndOffset],
-  ] as readonly [string, string, (log: NonNullable<Partition["log"]>) => number][]) {
-    into.family(`kafka_log_log_${metric}`, "gauge", help);
-    for (const { log, topic, index } of partitions) if (log !== null) into.partition(read(log), topic, index);
+  for (const [metric, property] of [
+    ["size", "sizeInBytes"],
+    ["logstartoffset", "logStartOffset"],
+    ["logendoffset", "logEndOffset"],
+  ] as const) {
+    into.family(`kafka_log_log_${metric}`);
+    for (const { log, topic, index } of partitions) if (log !== null) into.partition(log[property], topic, index);
     yield;
   }
 }
 
-const TOPIC_COUNTERS: readonly [string, string, (stats: TopicStats) => number][] = [
-  ["messagesin", "Records appended by producers.", (stats) => stats.recordsIn],
-  ["bytesin", "Bytes appended by producers.", (stats) => stats.bytesIn],
-  ["bytesout", "Bytes sent to consumers.", (stats) => stats.bytesOut],
-  ["totalproducerequests", "Partitions in Produce requests.", (stats) => stats.produceRequests],
-  ["failedproducerequests", "Partitions for which a Produce request failed.", (stats) => stats.failedProduceRequests],
-  ["totalfetchrequests", "Partitions in consumers' Fetch requests.", (stats) => stats.fetchRequests],
-  [
-    "failedfetchrequests",
-    "Partitions for which a consumer's Fetch request failed.",
-    (stats) => stats.failedFetchRequests,
-  ],
-];
+const TOPIC_COUNTERS = [
+  ["messagesin", "recordsIn"],
+  ["bytesin", "bytesIn"],
+  ["bytesout", "bytesOut"],
+  ["totalproducerequests", "produceRequests"],
+  ["failedproducerequests", "failedProduceRequests"],
+  ["totalfetchrequests", "fetchRequests"],
+  ["failedfetchrequests", "failedFetchRequests"],
+] as const;
 
 /**
  * Adds the topic metrics. Samples without a topic label are totals over all topics, including
@@ -252,12 +173,12 @@ const TOPIC_COUNTERS: readonly [string, string, (stats: TopicStats) => number][]
 function* exposeTopicStats(replicas: ReplicaManager, into: Exposition): Iterable<void> {
   const all = [...replicas.topicStats.all()];
   const present = all.filter(({ topic }) => replicas.partitionsOf(topic).length > 0);
-  for (const [metric, help, read] of TOPIC_COUNTERS) {
-    into.family(`kafka_server_brokertopicmetrics_${metric}_total`, "counter", help);
+  for (const [metric, property] of TOPIC_COUNTERS) {
+    into.family(`kafka_server_brokertopicmetrics_${metric}_total`);
     let sum = 0;
-    for (const stats of all) sum += read(stats);
+    for (const stats of all) sum += stats[property];
     into.sample(sum);
-    for (const stats of present) into.sample(read(stats), { topic: stats.topic });
+    for (const stats of present) into.sample(stats[property], { topic: stats.topic });
     yield;
   }
 }

@@ -5,13 +5,9 @@ import type { Exposition } from "./exposition.ts";
 /** Adds the metrics that clients have pushed. Their prefix keeps a client from imitating the broker's own metrics. */
 export function* exposeClients(telemetry: ClientTelemetry, into: Exposition): Iterable<void> {
   const clients = telemetry.clients();
-  into.gauge("holdfast_telemetry_clients", "Clients whose metrics this broker has.", clients.length);
-  into.gauge("holdfast_telemetry_series", "Series that these clients have pushed.", telemetry.seriesCount);
-  into.counter(
-    "holdfast_telemetry_truncated_pushes_total",
-    "Pushes that lost series to a limit.",
-    telemetry.truncatedPushes,
-  );
+  into.single("holdfast_telemetry_clients", clients.length);
+  into.single("holdfast_telemetry_series", telemetry.seriesCount);
+  into.single("holdfast_telemetry_truncated_pushes_total", telemetry.truncatedPushes);
   const families = new Map<string, [ReportingClient, Series][]>();
   for (const client of clients) {
     for (const series of client.series.values())
@@ -19,7 +15,7 @@ export function* exposeClients(telemetry: ClientTelemetry, into: Exposition): It
     yield;
   }
   for (const [name, members] of families) {
-    into.family(`kafka_client_${name}`, members[0][1].isCounter ? "counter" : "gauge", "Pushed by clients.");
+    into.customFamily(`kafka_client_${name}`, members[0][1].isCounter ? "counter" : "gauge", "Pushed by clients.");
     for (const [{ clientId, instanceId }, { labels, value }] of members)
       into.sample(value, { client_id: clientId, client_instance_id: instanceId, ...labels });
     yield;

@@ -4,6 +4,7 @@ import type { Ports } from "../../core/ports/index.ts";
 import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
 import type { HoldfastNode } from "../../core/server/node.ts";
 import type { Tiers } from "../../core/tiers/tiers.ts";
+import type { MetricName } from "./catalogue.ts";
 import type { Exposition } from "./exposition.ts";
 import { chooseGroups } from "./group-choice.ts";
 import { exposeMembers, exposeOffsets, fetchCommittedOffsets, findEnds } from "./group-metrics.ts";
@@ -36,48 +37,40 @@ export async function exposeCluster(
   await expose(exposeOffsets(fetched, await findEnds(replicas, node.config, ports, fetched), into));
   await expose(exposeMembers(groups, fetched, into));
   const { described, skipped } = await describeShareGroups(shares, chosen, ports.timers);
-  into.gauge(
-    "holdfast_metrics_omitted_groups",
-    "Groups that have no series, because there are too many.",
-    omitted + skipped,
-  );
+  into.single("holdfast_metrics_omitted_groups", omitted + skipped);
   await expose(exposeShares(shares, described, node.config.memory, into));
 }
 
 function exposeBrokers(image: MetadataImage, into: Exposition): void {
   const brokers = [...image.cluster.brokers.values()].filter((broker) => !broker.fenced);
-  into.gauge("kafka_brokers", "Unfenced brokers.", brokers.length);
-  into.family("kafka_broker_info", "gauge", "1 for each unfenced broker.");
+  into.single("kafka_brokers", brokers.length);
+  into.family("kafka_broker_info");
   for (const { id, listeners } of brokers) {
     const [endpoint] = listeners.values();
     into.sample(1, { id, address: endpoint === undefined ? "" : hostPortText(endpoint.host, endpoint.port) });
   }
-  into.family("kafka_topic_partitions", "gauge", "Number of partitions of the topic.");
+  into.family("kafka_topic_partitions");
   for (const { name, partitions } of image.topics.byName.values()) into.sample(partitions.length, { topic: name });
 }
 
 function* exposePartitions(image: MetadataImage, replicas: ReplicaManager, into: Exposition): Iterable<void> {
   const led = replicas.partitions().filter((partition) => partition.isLeader && partition.log !== null);
-  for (const [metric, help, read] of [
-    ["current_offset", "High watermark of the partition.", (each) => each.highWatermark],
-    ["oldest_offset", "Start offset of the partition.", (each) => each.log?.logStartOffset ?? 0],
-    ["leader", "Leader of the partition.", (each) => each.leaderId],
+  for (const [metric, read] of [
+    ["kafka_topic_partition_current_offset", (each) => each.highWatermark],
+    ["kafka_topic_partition_oldest_offset", (each) => each.log?.logStartOffset ?? 0],
+    ["kafka_topic_partition_leader", (each) => each.leaderId],
+    ["kafka_topic_partition_leader_is_preferred", (each) => (each.image.replicas[0] === each.leaderId ? 1 : 0)],
+    ["kafka_topic_partition_replicas", (each) => each.image.replicas.length],
+    ["kafka_topic_partition_in_sync_replica", (each) => each.isr.length],
     [
-      "leader_is_preferred",
-      "1 if the preferred replica is the leader.",
-      (each) => (each.image.replicas[0] === each.leaderId ? 1 : 0),
-    ],
-    ["replicas", "Number of replicas.", (each) => each.image.replicas.length],
-    ["in_sync_replica", "Number of in-sync replicas.", (each) => each.isr.length],
-    [
-      "under_replicated_partition",
-      "1 if a replica is not in sync.",
+      "kafka_topic_partition_under_replicated_partition",
       (each) => (each.isr.length < each.image.replicas.length ? 1 : 0),
     ],
-  ] as readonly [string, string, (each: (typeof led)[number]) => number][]) {
-    into.family(`kafka_topic_partition_${metric}`, "gauge", help);
+  ] as readonly [MetricName, (each: (typeof led)[number]) => number][]) {
+    into.family(metric);
     for (const each of led) into.partition(read(each), each.topic, each.index);
-    if (metric === "leader") for (const labels of leaderlessPartitions(image, replicas.nodeId)) into.sample(-1, labels);
+    if (metric === "kafka_topic_partition_leader")
+      for (const labels of leaderlessPartitions(image, replicas.nodeId)) into.sample(-1, labels);
     yield;
   }
 }

@@ -4,17 +4,17 @@ import { Exposition } from "./exposition.ts";
 
 test("families, samples and labels are written in the Prometheus text format", () => {
   const exposition = new Exposition();
-  exposition.gauge("up", "Whether it is up.", 1);
+  exposition.single("kafka_brokers", 1);
   exposition
-    .family("sent_total", "counter", "What was sent.")
+    .customFamily("sent_total", "counter", "What was sent.")
     .sample(3)
     .sample(2.5, { topic: 'a"b\\c\nd', partition: 0 });
   assert.equal(
     exposition.take(),
     [
-      "# HELP up Whether it is up.",
-      "# TYPE up gauge",
-      "up 1",
+      "# HELP kafka_brokers Unfenced brokers.",
+      "# TYPE kafka_brokers gauge",
+      "kafka_brokers 1",
       "# HELP sent_total What was sent.",
       "# TYPE sent_total counter",
       "sent_total 3",

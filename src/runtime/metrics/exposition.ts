@@ -1,3 +1,5 @@
+import { METRICS, type MetricDefinition, type MetricName } from "./catalogue.ts";
+
 type Labels = Readonly<Record<string, string | number>>;
 
 /**
@@ -11,7 +13,12 @@ export class Exposition {
   private readonly topics = new Map<string, string>();
 
   /** Starts a metric family. Subsequent samples belong to it. */
-  family(name: string, type: "gauge" | "counter", help: string): this {
+  family(name: MetricName): this {
+    return this.customFamily(name, METRICS[name].type, METRICS[name].help);
+  }
+
+  /** Starts a family that the catalogue does not have, such as one that a client has pushed. */
+  customFamily(name: string, type: MetricDefinition["type"], help: string): this {
     this.name = name;
     this.parts.push(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`);
     return this;
@@ -39,12 +46,8 @@ export class Exposition {
   }
 
   /** Adds a family with one sample. */
-  gauge(name: string, help: string, value: number): void {
-    this.family(name, "gauge", help).sample(value);
-  }
-
-  counter(name: string, help: string, value: number): void {
-    this.family(name, "counter", help).sample(value);
+  single(name: MetricName, value: number): void {
+    this.family(name).sample(value);
   }
 
   /** Number of samples and families since the last `take`. */

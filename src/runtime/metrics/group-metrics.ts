@@ -87,13 +87,8 @@ export async function findEnds(
 }
 
 export function* exposeOffsets(fetched: readonly GroupPositions[], endOf: EndLookup, into: Exposition): Iterable<void> {
-  const offsetHelp = ["Committed offset of the group.", "Sum of the group's committed offsets in a topic."];
-  yield* exposeWithSums("current_offset", offsetHelp, fetched, into, (_topic, _partition, offset) => offset);
-  const lagHelp = [
-    "Lag of the group: the end offset minus its committed offset.",
-    "Sum of the group's lag in a topic; absent while the lag of a partition is unknown.",
-  ];
-  yield* exposeWithSums("lag", lagHelp, fetched, into, (topic, partition, offset) => {
+  yield* exposeWithSums("current_offset", fetched, into, (_topic, _partition, offset) => offset);
+  yield* exposeWithSums("lag", fetched, into, (topic, partition, offset) => {
     const end = endOf(topic, partition);
     return end === null ? null : Math.max(0, end - offset);
   });
@@ -101,14 +96,13 @@ export function* exposeOffsets(fetched: readonly GroupPositions[], endOf: EndLoo
 
 /** Adds a family with a value for each partition, and one with the topics' sums. A partial sum would mislead, and is omitted. */
 function* exposeWithSums(
-  name: string,
-  [help, sumHelp]: readonly string[],
+  name: "current_offset" | "lag",
   fetched: readonly GroupPositions[],
   into: Exposition,
   read: (topic: string, partition: number, offset: number) => number | null,
 ): Iterable<void> {
   const sums: { consumergroup: string; topic: string; sum: number }[] = [];
-  into.family(`kafka_consumergroup_${name}`, "gauge", help);
+  into.family(`kafka_consumergroup_${name}`);
   for (const { consumergroup, topic, partitions, offsets } of positionsIn(fetched)) {
     const sample = into.partitionsOf({ consumergroup, topic });
     let sum: number | null = 0;
@@ -120,7 +114,7 @@ function* exposeWithSums(
     if (sum !== null) sums.push({ consumergroup, topic, sum });
     yield;
   }
-  into.family(`kafka_consumergroup_${name}_sum`, "gauge", sumHelp);
+  into.family(`kafka_consumergroup_${name}_sum`);
   for (const { sum, ...labels } of sums) {
     into.sample(sum, labels);
     yield;
@@ -132,7 +126,7 @@ export function* exposeMembers(
   fetched: readonly GroupPositions[],
   into: Exposition,
 ): Iterable<void> {
-  into.family("kafka_consumergroup_members", "gauge", "Number of members of the group.");
+  into.family("kafka_consumergroup_members");
   for (const { groupId } of fetched) {
     const group = groups.find(groupId);
     if (typeof group === "object") into.sample(group.members.size, { consumergroup: groupId });

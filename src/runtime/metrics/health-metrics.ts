@@ -11,9 +11,9 @@ export function* exposeHealth({ health }: HoldfastNode, into: Exposition): Itera
   const groupCauses = health.groupCauses();
   findings.push(...health.applicationFindings(groupCauses));
   yield;
-  into.family("holdfast_groups_in_trouble", "gauge", "Number of this coordinator's groups that have each cause.");
+  into.family("holdfast_groups_in_trouble");
   for (const cause of GROUP_CAUSES) into.sample(groupCauses.filter((each) => each === cause).length, { cause });
-  into.family("holdfast_health", "gauge", "1 for each cause that this node reports, with the node at fault.");
+  into.family("holdfast_health");
   for (const cause of CAUSE_NAMES) {
     const { level, alert } = CAUSES[cause];
     // A node cannot tell that there is no controller anywhere, so that alert counts the controllers.
@@ -23,18 +23,10 @@ export function* exposeHealth({ health }: HoldfastNode, into: Exposition): Itera
     for (const node of nodes) into.sample(1, { cause, level, node_id: String(node) });
   }
   const isHeld = findings.some(({ cause }) => cause === "retention-held");
-  into.gauge(
-    "holdfast_retention_held",
-    "1 while holdfast.retention.hold keeps everything from expiring.",
-    Number(isHeld),
-  );
+  into.single("holdfast_retention_held", Number(isHeld));
   const backupAgeMs = health.backupAgeMs();
-  into.gauge(
-    "holdfast_backup_age_seconds",
-    "Age of the last complete backup in the backup location that is furthest behind, or -1 if none has been reported.",
-    backupAgeMs === null ? -1 : backupAgeMs / 1000,
-  );
-  into.family("holdfast_backup_place_age_seconds", "gauge", "Age of the last complete backup in each backup location.");
+  into.single("holdfast_backup_age_seconds", backupAgeMs === null ? -1 : backupAgeMs / 1000);
+  into.family("holdfast_backup_place_age_seconds");
   for (const { location: place, intervalMs, ageMs } of health.backupPlaces())
     into.sample(ageMs / 1000, { place, command: intervalMs > 0 ? "run" : "create" });
 }

@@ -12,12 +12,8 @@ export function exposeMemory({ config, parts }: HoldfastNode, ports: NodePorts, 
   const { front, logs } = parts;
   exposeState(parts.state, into);
   const heap = parts.state.heap.usage;
-  into.gauge(
-    "holdfast_heap_limit_bytes",
-    "The heap's share of the memory, or V8's limit if that is lower.",
-    heap.limit,
-  );
-  into.gauge("holdfast_heap_live_bytes", "Estimate of the heap in use, without garbage.", heap.used);
+  into.single("holdfast_heap_limit_bytes", heap.limit);
+  into.single("holdfast_heap_live_bytes", heap.used);
   const sizes: MemoryShares = { ...config.memory.shares, heap: heap.limit };
   const used: MemoryShares = {
     heap: heap.used,
@@ -29,12 +25,12 @@ export function exposeMemory({ config, parts }: HoldfastNode, ports: NodePorts, 
     cleaner: logs.cleaner.keyBytes,
     workers: ports.worker.memoryBytes,
   };
-  into.gauge("holdfast_memory_limit_bytes", "Memory that the node divides into shares.", config.memory.limitBytes);
-  into.family("holdfast_memory_share_bytes", "gauge", "Size of a share of the memory, as set at the start.");
+  into.single("holdfast_memory_limit_bytes", config.memory.limitBytes);
+  into.family("holdfast_memory_share_bytes");
   for (const share of MEMORY_SHARES) into.sample(Math.min(sizes[share], config.memory.limitBytes), { share });
-  into.family("holdfast_memory_used_bytes", "gauge", "Memory in use within a share.");
+  into.family("holdfast_memory_used_bytes");
   for (const share of MEMORY_SHARES) into.sample(used[share], { share });
-  into.family("holdfast_memory_waiting_requests", "gauge", "Requests that wait for room in a share.");
+  into.family("holdfast_memory_waiting_requests");
   into.sample(front.memory.waitingCount, { share: "requests" });
   into.sample(front.bufferedResponses.waiting.size, { share: "responses" });
 }
@@ -42,19 +38,11 @@ export function exposeMemory({ config, parts }: HoldfastNode, ports: NodePorts, 
 function exposeState(state: StateGuard, into: Exposition): void {
   const { accounts } = state;
   state.refresh();
-  into.family("holdfast_state_bytes", "gauge", "Memory of a kind of state, including what the node may take over.");
+  into.family("holdfast_state_bytes");
   for (const kind of STATE_KINDS) into.sample(Math.round(accounts[kind].bytes), { kind });
-  into.family("holdfast_state_limit_bytes", "gauge", "Memory that a kind of state may take beside the other kinds.");
+  into.family("holdfast_state_limit_bytes");
   for (const kind of STATE_KINDS) into.sample(Math.round(state.limitOf(kind)), { kind });
-  into.family(
-    "holdfast_state_rejections_total",
-    "counter",
-    "Requests that were rejected because their kind of state is full.",
-  );
+  into.family("holdfast_state_rejections_total");
   for (const kind of STATE_KINDS) into.sample(accounts[kind].rejections, { kind });
-  into.counter(
-    "holdfast_heap_rejections_total",
-    "Batches and transactional ids of new producers that were rejected because the heap is nearly full.",
-    accounts.producers.rejections + accounts.transactions.rejections,
-  );
+  into.single("holdfast_heap_rejections_total", accounts.producers.rejections + accounts.transactions.rejections);
 }

@@ -45,23 +45,11 @@ export function* exposeShares(
   into: Exposition,
 ): Iterable<void> {
   const { leader } = shares;
-  into.gauge("holdfast_share_sessions", "Share sessions on this broker.", leader.sessionCount);
-  into.family(
-    "holdfast_share_acknowledged_records_total",
-    "counter",
-    "Records that share consumers have acknowledged.",
-  );
+  into.single("holdfast_share_sessions", leader.sessionCount);
+  into.family("holdfast_share_acknowledged_records_total");
   for (const [type, code] of Object.entries(AcknowledgeType)) into.sample(leader.stats.acknowledged[code], { type });
-  into.counter(
-    "holdfast_share_expired_locks_total",
-    "Records whose lock expired, or ended with the member's session.",
-    leader.stats.expiredLocks,
-  );
-  into.family(
-    "holdfast_share_in_flight_records",
-    "gauge",
-    "Records from the oldest unfinished one to the newest delivered one.",
-  );
+  into.single("holdfast_share_expired_locks_total", leader.stats.expiredLocks);
+  into.family("holdfast_share_in_flight_records");
   const loaded = leader.sharePartitions().filter(({ records }) => records !== null);
   const chosen = chooseSharePartitions(loaded, budget);
   for (const share of chosen) {
@@ -69,12 +57,8 @@ export function* exposeShares(
     into.sample(recordsInFlight(share), { sharegroup: share.key.groupId, topic, partition });
     yield;
   }
-  into.gauge(
-    "holdfast_metrics_omitted_share_partitions",
-    "Share partitions that have no series, because there are too many.",
-    loaded.length - chosen.length,
-  );
-  into.family("holdfast_share_lag", "gauge", "Records that the share group has not finished.");
+  into.single("holdfast_metrics_omitted_share_partitions", loaded.length - chosen.length);
+  into.family("holdfast_share_lag");
   for (const { sharegroup, topics } of described) {
     for (const { topicName: topic = "", partitions = [] } of topics ?? [])
       for (const { partitionIndex: partition = 0, lag = -1 } of partitions)

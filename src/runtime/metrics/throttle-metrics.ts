@@ -10,22 +10,10 @@ export function exposeThrottles(replicas: ReplicaManager, into: Exposition): voi
     if (isLeader && isLeaderThrottled) counts.leader++;
     if (!isLeader && isFollowerThrottled) counts.follower++;
   }
-  into.family(
-    "holdfast_replication_throttle_bytes_per_second",
-    "gauge",
-    "Rate of the replication throttle; -1 if none is set.",
-  );
+  into.family("holdfast_replication_throttle_bytes_per_second");
   for (const side of THROTTLE_SIDES) into.sample(throttles[side].isLimited ? throttles[side].rate : -1, { side });
-  into.family(
-    "holdfast_replication_throttled_bytes_total",
-    "counter",
-    "Bytes that counted against the replication throttle.",
-  );
+  into.family("holdfast_replication_throttled_bytes_total");
   for (const side of THROTTLE_SIDES) into.sample(throttles[side].totalBytes, { side });
-  into.family(
-    "holdfast_replication_throttled_replicas",
-    "gauge",
-    "Replicas to which the replication throttle applies.",
-  );
+  into.family("holdfast_replication_throttled_replicas");
   for (const side of THROTTLE_SIDES) into.sample(counts[side], { side });
 }

@@ -4,13 +4,13 @@ import type { Exposition } from "./exposition.ts";
 /** Adds the metrics of tiered storage. Only its leader reports a partition. Yields after each partition. */
 export function* exposeTiers(tiers: Tiers, into: Exposition): Iterable<void> {
   const { stats } = tiers.parts.context;
-  into.counter("holdfast_remote_copied_bytes_total", "Bytes of records uploaded.", stats.copiedBytes);
-  into.counter("holdfast_remote_fetched_bytes_total", "Bytes of records downloaded.", stats.fetchedBytes);
-  into.counter("holdfast_remote_deleted_segments_total", "Remote segments deleted.", stats.deletedSegments);
-  into.counter("holdfast_remote_task_errors_total", "Failed rounds of copying and deleting.", stats.taskErrors);
-  into.counter("holdfast_remote_read_errors_total", "Failed reads and searches of remote records.", stats.readErrors);
+  into.single("holdfast_remote_copied_bytes_total", stats.copiedBytes);
+  into.single("holdfast_remote_fetched_bytes_total", stats.fetchedBytes);
+  into.single("holdfast_remote_deleted_segments_total", stats.deletedSegments);
+  into.single("holdfast_remote_task_errors_total", stats.taskErrors);
+  into.single("holdfast_remote_read_errors_total", stats.readErrors);
   const unsavedMs = tiers.parts.context.ports.clock.monotonicMs() - tiers.saver.savedMs;
-  into.family("holdfast_remote_state_age_seconds", "gauge", "Age of the uploaded metadata, schemas and positions.");
+  into.family("holdfast_remote_state_age_seconds");
   into.sample(Math.round(unsavedMs) / 1000, {});
   const rows = [];
   for (const tiered of [...tiers.logs.values()]) {
@@ -18,10 +18,10 @@ export function* exposeTiers(tiers: Tiers, into: Exposition): Iterable<void> {
     if (tiered.partition.isLeader && remote !== null) rows.push({ labels: { topic, partition }, ...tiered.usage() });
     yield;
   }
-  into.family("holdfast_remote_bytes", "gauge", "Size of the partition's records in remote storage.");
+  into.family("holdfast_remote_bytes");
   for (const { labels, remoteBytes } of rows) into.sample(remoteBytes, labels);
-  into.family("holdfast_remote_pending_bytes", "gauge", "Size of the segments that are not uploaded yet.");
+  into.family("holdfast_remote_pending_bytes");
   for (const { labels, pendingBytes } of rows) into.sample(pendingBytes, labels);
-  into.family("holdfast_remote_pending_seconds", "gauge", "Age of the oldest segment that is not uploaded yet.");
+  into.family("holdfast_remote_pending_seconds");
   for (const { labels, pendingMs } of rows) into.sample(pendingMs / 1000, labels);
 }

@@ -18,9 +18,9 @@ async function visible(exposition: Exposition, ...resources: string[]): Promise<
 test("a series needs a right on each resource that it names, and otherwise on the cluster", async () => {
   const all = (): Exposition => {
     const into = new Exposition();
-    into.family("disk", "gauge", "Disk.").sample(1, { directory: "/a" });
-    into.family("lag", "gauge", "Lag.").sample(2, { consumergroup: "g", topic: "t" }).sample(3, { topic: "t" });
-    return into.family("kafka_client_sent", "gauge", "Pushed.").sample(4, { client_id: "c", topic: "t" });
+    into.customFamily("disk", "gauge", "Disk.").sample(1, { directory: "/a" });
+    into.customFamily("lag", "gauge", "Lag.").sample(2, { consumergroup: "g", topic: "t" }).sample(3, { topic: "t" });
+    return into.customFamily("kafka_client_sent", "gauge", "Pushed.").sample(4, { client_id: "c", topic: "t" });
   };
   const values = async (...resources: string[]) =>
     (await visible(all(), ...resources)).map((line) => line.at(-1)).join("");
@@ -38,7 +38,7 @@ test("no character in a group's name lets it pass as another", async () => {
     Array.from({ length: 1 + random.below(6) }, () => pieces[random.below(pieces.length)]).join("");
   for (let round = 0; round < 300; round++) {
     const [own, other] = [draw(), draw()];
-    const into = new Exposition().family("members", "gauge", "Members.");
+    const into = new Exposition().customFamily("members", "gauge", "Members.");
     into.sample(1, { consumergroup: own }).sample(2, { consumergroup: other });
     const values = (await visible(into, `group ${own}`)).map((line) => line.at(-1));
     assert.deepEqual(values, own === other ? ["1", "2"] : ["1"], JSON.stringify([own, other]));
