@@ -13,8 +13,8 @@ Configs have the names of Apache Kafka 4.4. Those that begin with \`holdfast.\`,
 The SASL mechanism GSSAPI is not supported. Files may contain its configs, but enabling it is an error. The [security guide](guide/security.md)
 describes TLS, SASL and access control, and [tiered storage](guide/tiered-storage.md) has a guide too.
 
-Configs marked *no effect* exist for compatibility: they are validated and shown to clients, but change nothing. At startup, a node logs one line that
-names those that are set. [The last section](#why-configs-have-no-effect) gives the reason for each. Tools that describe configs show
+Some configs exist only for compatibility: they are validated and shown to clients, but change nothing.
+[The last section](#why-configs-have-no-effect) lists them, and at startup, a node logs those that are set. Tools that describe configs show
 those marked *unlisted* only if they are set.
 
 \`node scripts/configuration.mjs\` generates this page from \`src/core/config/definitions/\`.
@@ -47,7 +47,10 @@ export function configurationDocument(): string {
   const parts = [HEAD];
   for (const { scope, head } of SCOPES) {
     parts.push(`${head}\n`);
-    const sections = configSections.filter((section) => section.scope === scope);
+    const sections = configSections
+      .filter((section) => section.scope === scope)
+      .map((section) => ({ ...section, definitions: section.definitions.filter(({ isIgnored }) => !isIgnored) }))
+      .filter(({ definitions }) => definitions.length > 0);
     for (const section of sections) {
       if (sections.length > 1) parts.push(`### ${section.title}\n`);
       parts.push(renderTable(section));
@@ -60,7 +63,7 @@ function renderReasons(): string {
   const ignored = configSections.flatMap(({ definitions }) => definitions).filter((each) => each.isIgnored);
   const rows = IGNORED_REASONS.flatMap(([, reason]) => {
     const names = ignored.filter(({ name }) => findIgnoredReason(name) === reason).map(({ name }) => `\`${name}\``);
-    return names.length === 0 ? [] : `| ${names.join(", ")} | ${reason} |`;
+    return names.length === 0 ? [] : `| ${[...new Set(names)].join(", ")} | ${reason} |`;
   });
   return `## Why configs have no effect\n\n| configs | reason |\n|---|---|\n${rows.join("\n")}\n`;
 }
@@ -71,9 +74,9 @@ function renderTable(section: ConfigSection): string {
 }
 
 function renderRow(definition: ConfigDefinition): string {
-  const { name, updateMode, documentation, isIgnored, isInternal } = definition;
+  const { name, updateMode, documentation, isInternal } = definition;
   const scope = updateMode === "read-only" ? "" : ` *${updateMode === "per-broker" ? "broker" : "cluster"}*`;
-  const mark = `${scope}${isIgnored ? " *no effect*" : ""}${isInternal ? " *unlisted*" : ""}`;
+  const mark = `${scope}${isInternal ? " *unlisted*" : ""}`;
   return `| \`${name}\`${mark} | ${describeValues(definition)} | ${documentation.replaceAll("|", "\\|").replaceAll("*", "\\*")} |`;
 }
 
