@@ -67,7 +67,7 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
     "npx --no-install holdfast up --data-dir kafka-data --topic orders:3:3\nnpx --no-install holdfast produce orders hello",
   "docs/guide/crashes.md": "npx --no-install holdfast up --topic orders:1:3",
   "docs/guide/dead-letters.md":
-    "npx --no-install holdfast up --topic orders:1:3 --topic holdfast-resent-orders-dlt:1:3\nnpx --no-install holdfast produce orders-dlt tea --header kafka_dlt-original-topic=orders --header kafka_dlt-exception-message=timeout",
+    "npx --no-install holdfast up --topic orders:1:3\nnpx --no-install holdfast produce orders-dlt tea --header kafka_dlt-original-topic=orders --header kafka_dlt-exception-message=timeout",
   "docs/guide/disk-faults.md":
     "npx --no-install holdfast up --topic orders:1:3\nnpx --no-install holdfast produce orders hello",
   "docs/guide/disks.md":
@@ -137,6 +137,8 @@ function runsElsewhere({ page, language, code }: Example): boolean {
   if (page === "docs/guide/from-apache-kafka.md") return true;
   // test/e2e/backup-drill.long.test.ts runs the drill.
   if (page === "docs/guide/disaster-recovery.md") return true;
+  // test/e2e/stuck-consumer.slow.test.ts follows this page.
+  if (page === "docs/guide/consumers.md") return true;
   // test/e2e/erasure.slow.test.ts follows this page.
   if (page === "docs/guide/erasure.md") return true;
   const [first] = code.split("\n");
