@@ -6,20 +6,12 @@ export async function commandList(): Promise<string> {
   const { program } = await programFor(["--help"]);
   const sections = Map.groupBy(program.commands, (command) => command.helpGroup().replace(/:$/, ""));
   return [...sections]
-    .map(([title, commands]) => [
-      `### ${title}\n`,
-      "| command | what it does |",
-      "|---|---|",
-      ...commands.flatMap(rowsOf),
-    ])
+    .map(([title, commands]) => [`### ${title}\n`, "| command | what it does |", "|---|---|", ...commands.map(rowOf)])
     .map((lines) => lines.join("\n"))
     .join("\n\n");
 }
 
-function rowsOf(command: Command): string[] {
-  const row = (name: string, each: Command): string => `| \`${name}\` | ${each.summary() || each.description()} |`;
-  return [
-    row(command.name(), command),
-    ...command.commands.map((each) => row(`${command.name()} ${each.name()}`, each)),
-  ];
+function rowOf(command: Command): string {
+  const subcommands = command.commands.map((each) => `\`${each.name()}\``).join(", ");
+  return `| \`holdfast ${command.name()}\` | ${command.summary()}${subcommands === "" ? "" : ` (${subcommands})`} |`;
 }
