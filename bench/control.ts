@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { LIBRARY, runProgram, WATCH_EVENT_LOOP } from "./in-process.ts";
 
-const COMMAND = fileURLToPath(new URL("cli.js", LIBRARY));
+const COMMAND = fileURLToPath(new URL("cli.cjs", LIBRARY));
 
 /** Program that alternates between an embedded call and the same call through `holdfast control`. */
 const CONTROL_PROGRAM = `${WATCH_EVENT_LOOP}

@@ -2,7 +2,6 @@
 // Reports why this installation cannot run, before loading any code that would fail with a stack
 // trace. This file must also run on older Node releases.
 const { existsSync } = require("node:fs");
-const { createRequire } = require("node:module");
 const { dirname, join } = require("node:path");
 
 const root = dirname(__dirname);
@@ -17,7 +16,7 @@ exports.problem = () => exports.nodeProblem() ?? buildProblem();
 function buildProblem() {
   const library = join(root, "dist", "lib");
   const isClone = existsSync(join(root, "src"));
-  const missing = ["cli.js", "index.js"].map((name) => join(library, name)).find((path) => !existsSync(path));
+  const missing = ["cli.cjs", "index.js"].map((name) => join(library, name)).find((path) => !existsSync(path));
   if (missing !== undefined && !isClone) {
     return (
       `This package of Holdfast was made without its build: ${missing} is missing.\n` +
@@ -44,12 +43,11 @@ exports.check = () => {
 
 function missingDependency() {
   const { dependencies } = require("../package.json");
-  const { resolve } = createRequire(__filename);
   const missing = Object.keys(dependencies).find((name) => {
     // Resolving a package takes a millisecond.
-    if (existsSync(join(root, "node_modules", name, "package.json"))) return false;
+    if (existsSync(`${root}/node_modules/${name}/package.json`)) return false;
     try {
-      resolve(name);
+      require("node:module").createRequire(__filename).resolve(name);
       return false;
     } catch (error) {
       // Any other code means that the package exists, but only for `import`.

@@ -35,7 +35,7 @@ const PRODUCTS = {
     make: () => bundleProgram(root),
   },
   bundles: {
-    outputs: ["lib/cli.js", "lib/index.js", "cjs/index.cjs"],
+    outputs: ["lib/cli.cjs", "lib/index.js", "cjs/index.cjs"],
     folders: ["lib", "cjs"],
     needs: ["program"],
     reads: isBundled,

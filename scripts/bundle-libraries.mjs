@@ -1,4 +1,6 @@
-// Bundles each file in src/runtime/libraries with its packages; see docs/decisions/0052-verify-uploads-and-name-credentials.md.
+// Bundles each file in src/runtime/libraries with its packages.
+// They are loaded on first use, so users install no further package. Amazon's SDK is pinned, because it drops old
+// versions of Node in minor releases.
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { completeNotices } from "./notices.mjs";

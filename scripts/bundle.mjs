@@ -1,9 +1,10 @@
 // Bundles the sources; see docs/decisions/0007-bundle-the-broker-into-one-file.md.
 import { join, relative } from "node:path";
-import { chunkGroups, programGroups } from "./chunks.mjs";
+import { chunkGroups, isScript, programGroups } from "./chunks.mjs";
 import { writeCommonJs } from "./commonjs.mjs";
 import { withConstants } from "./constants.mjs";
 import { completeNotices } from "./notices.mjs";
+import { LOADER, linkScripts, scriptHead } from "./script-chunks.mjs";
 import { viteOptions } from "./vite-options.mjs";
 
 /** The package's exports: file names in dist/lib, mapped to the modules that they bundle. */
@@ -29,9 +30,11 @@ const LIB_ENTRIES = {
 
 /**
  * Libraries that are bundled, so that users need not install them. Only a small part of each
- * library is used.
+ * library is used, except of commander, whose own files would slow down every command.
  */
-const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "jose", "yaml"];
+const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "aws4fetch", "commander", "jose", "yaml"];
+
+const EMPTY = "\0empty";
 
 /** Bundles the program that runs a broker. Returns its sources. @type {(root: string) => Promise<string[]>} */
 export async function bundleProgram(root) {
@@ -60,6 +63,8 @@ export async function bundle(root) {
   await writeBundle(root, "lib", Object.fromEntries(modules.map(([name, module]) => [name, source(module)])), {
     groups: chunkGroups(root, Object.values(LIB_ENTRIES)),
   });
+  const loader = { [LOADER]: source("runtime/process/script-loader") };
+  await writeBundle(root, "lib/chunks", loader, { replaces: false, format: "cjs" });
   completeNotices(join(root, "dist", "lib", "licenses.md"));
   await writeCommonJs(root);
 }
@@ -67,8 +72,10 @@ export async function bundle(root) {
 /** Returns the paths of all modules that the bundler has read. */
 async function writeBundle(root, folder, input, { replaces = true, format = "es", external = [], groups = [] } = {}) {
   const { build } = await import("vite");
-  const extension = format === "es" ? "js" : "cjs";
   const isProgram = "serve-node" in input;
+  const isLibrary = folder === "lib";
+  const isScriptFile = ({ name }) => isLibrary && isScript(name);
+  const extensionOf = (chunk) => (format === "es" && !isScriptFile(chunk) ? "js" : "cjs");
   const modules = [];
   const options = viteOptions(root, {
     plugins: [
@@ -81,11 +88,25 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
           return withConstants(code, this.parse(code));
         },
       },
+      {
+        // Commander needs this module only to start subcommands that are separate programs, and we have none.
+        name: "commander-without-child-process",
+        enforce: "pre",
+        resolveId: (name, importer) =>
+          name === "node:child_process" && /[\\/]commander[\\/]/.test(importer) ? EMPTY : null,
+        load: (id) => (id === EMPTY ? "export default {};" : null),
+      },
+      {
+        name: "scripts",
+        renderChunk(code, chunk) {
+          return isLibrary ? { code: linkScripts(code, this.parse(code), chunk), map: null } : null;
+        },
+      },
     ],
     ssr: { noExternal: BUNDLED },
     build: {
       ssr: true,
-      license: folder === "lib" && { fileName: "licenses.md" },
+      license: isLibrary && { fileName: "licenses.md" },
       target: "node26",
       outDir: join(root, "dist", folder),
       emptyOutDir: replaces,
@@ -106,8 +127,9 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
           sourcemapExcludeSources: true,
           strict: format === "cjs",
           codeSplitting: { groups },
-          entryFileNames: `[name].${extension}`,
-          chunkFileNames: `chunks/[name]-[hash].${extension}`,
+          entryFileNames: (chunk) => `[name].${extensionOf(chunk)}`,
+          chunkFileNames: (chunk) => `chunks/[name]-[hash].${extensionOf(chunk)}`,
+          postBanner: (chunk) => (isScriptFile(chunk) ? scriptHead(chunk) : ""),
           // `import()` fails in code that V8 has loaded from a cache.
           dynamicImportInCjs: !isProgram,
           comments: { legal: true, annotation: false, jsdoc: false },
@@ -117,7 +139,7 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
           minify: {
             compress: false,
             mangle: { toplevel: true, keepNames: true },
-            codegen: { removeWhitespace: folder !== "lib", asciiOnly: true },
+            codegen: { removeWhitespace: !isLibrary, asciiOnly: true },
           },
         },
       },

@@ -22,6 +22,26 @@ const USE_CASES = {
 };
 
 /**
+ * Root modules of the everyday commands, with those that they import dynamically on their usual path. All
+ * but the first also load the files of `topics`. test/e2e/command-line.start.test.ts fails if a root is missing.
+ */
+const EVERYDAY = {
+  help: ["cli/main"],
+  topics: ["cli/commands/topic", "cli/which-cluster", "admin/admin", "admin/topics/topics", "admin/topics/tiers"],
+  logins: ["cli/clusters-file", "admin/client/client-file", "admin/client/client-security"],
+  records: [
+    ...["cli/commands/produce", "cli/input/produce-run", "cli/commands/consume", "cli/consume-bounds"],
+    ...["cli/which-registry", "admin/client/record-ports", "admin/records/replica-reads"],
+    ...["admin/search/search-records", "admin/records/record-reader"],
+  ],
+  reports: [
+    ...["cli/commands/status", "admin/status", "admin/applications/applications", "cli/output/damage-text"],
+    ...["cli/output/health-text", "cli/commands/group", "cli/output/group-list", "cli/output/group-text"],
+    "admin/groups/group-rebalance",
+  ],
+};
+
+/**
  * The other use cases share the modules of `Holdfast.start()` in over thirty combinations. To save
  * files, each of these modules goes into the file of the first use case in this list that needs it.
  */
@@ -41,7 +61,7 @@ export function chunkGroups(root, entries) {
     .filter((module) => !closure([path(module)]).has(path("core/server/node")));
   /** Names of the use cases that need each module. */
   const useCasesByModule = new Map();
-  for (const [use, modules] of Object.entries({ ...USE_CASES, commands }))
+  for (const [use, modules] of Object.entries({ ...EVERYDAY, ...USE_CASES, commands }))
     for (const module of closure(modules.map(path)))
       useCasesByModule.set(module, [...(useCasesByModule.get(module) ?? []), use]);
   // Each entry point gets its own file. In a shared file, it would gain extra exports or be run by
@@ -67,6 +87,7 @@ export function programGroups(root) {
  * takes the dependencies of its modules, so more widely used modules must have a higher priority.
  */
 function chunkFor(useCases) {
+  if (useCases.some((each) => each in EVERYDAY)) return everydayChunkFor(useCases);
   if (!useCases.includes("library") && !useCases.includes("embedded"))
     return { name: useCases.join("-"), priority: useCases.length };
   const first = START_FILES.findIndex((each) => useCases.includes(each));
@@ -78,6 +99,30 @@ function chunkFor(useCases) {
   return useCases.includes("up")
     ? { name: `start-up-${START_FILES[first]}`, priority: 200 - first }
     : { name: `start-${START_FILES[first]}`, priority: 100 - first };
+}
+
+/** Like `chunkFor`, for a module of an everyday command. No other use case gets the parser of the command line. */
+function everydayChunkFor(useCases) {
+  const has = (...names) => names.some((each) => useCases.includes(each));
+  const chunk = (name, rank) => ({ name: `everyday-${name}`, priority: 1000 - rank });
+  const isInLibrary = has("library", "embedded", "protocol", "registry", "codecs");
+  if (has("help", "serve")) return isInLibrary || has("console") ? chunk("base", 0) : chunk("help", 1);
+  if (has("protocol")) return has("up") ? chunk("up-protocol", 2) : chunk("protocol", 3);
+  const users = has("topics") ? ["topics"] : ["logins", "records", "reports"].filter((each) => has(each));
+  const [name, rank] = [users.join("-"), has("topics") ? 10 : 50 - 10 * users.length];
+  if (has("up")) return chunk(`${name}-up`, rank);
+  if (isInLibrary) return chunk(`${name}-library`, rank + 1);
+  return has("console") ? chunk(`${name}-console`, rank + 2) : chunk(name, rank + 3);
+}
+
+/** Returns whether a file becomes a script (script-chunks.mjs). @type {(name: string) => boolean} */
+export function isScript(name) {
+  return name.startsWith("everyday-") || name === "rolldown-runtime" || name === "cli";
+}
+
+/** Returns whether a file is loaded mainly by commands. @type {(name: string) => boolean} */
+export function isLoadedByCommands(name) {
+  return /^(?!start-).*commands$/.test(name);
 }
 
 /**

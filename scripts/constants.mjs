@@ -7,8 +7,7 @@
  * variables as constants.
  */
 export function withConstants(code, { body }) {
-  const assigned = new Set();
-  for (const statement of body) collectAssigned(statement, assigned);
+  const assigned = assignedVariables({ body });
   const parts = [];
   let end = 0;
   for (const statement of body) {
@@ -23,6 +22,13 @@ export function withConstants(code, { body }) {
     end = declaration.start + before.length;
   }
   return { code: parts.join("") + code.slice(end), map: null };
+}
+
+/** Returns the names of all variables that a program assigns to. */
+export function assignedVariables({ body }) {
+  const names = new Set();
+  for (const statement of body) collectAssigned(statement, names);
+  return names;
 }
 
 /** Adds the names of all variables that a statement or expression assigns to. */

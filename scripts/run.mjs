@@ -28,7 +28,7 @@ const parent = process.ppid;
 switch (verb) {
   case "start":
     await prepare(RUNNING_PRODUCTS, "product");
-    await runInThisProcess("dist/lib/cli.js", ["up", ...words]);
+    await runInThisProcess("dist/lib/cli.cjs", ["up", ...words]);
     break;
   case "build":
     for (const word of words)

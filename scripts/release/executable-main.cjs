@@ -2,20 +2,20 @@
 // The entry point of the single executable. Addons, worker threads and the console's pages must be
 // files, so it unpacks the product into a cache and runs it from there.
 const { lstatSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } = require("node:fs");
-const { createRequire, enableCompileCache } = require("node:module");
+const { createRequire } = require("node:module");
 const { homedir, tmpdir } = require("node:os");
 const { dirname, isAbsolute, join, resolve } = require("node:path");
 const { getAsset } = require("node:sea");
 
 /** The scripts that the product passes to `process.execPath`: a broker, and the command line. */
-const OWN_SCRIPT = /[\\/]dist[\\/](program[\\/]main\.cjs|lib[\\/]cli\.js)$/;
+const OWN_SCRIPT = /[\\/]dist[\\/](program[\\/]main\.cjs|lib[\\/]cli\.cjs)$/;
 
 const [, , first = ""] = process.argv;
 if (isAbsolute(first) && OWN_SCRIPT.test(first)) process.argv.splice(1, 1);
 else {
   const distribution = join(unpackedFolder(), "dist");
-  enableCompileCache(join(distribution, "compile-cache"));
-  process.argv[1] = join(distribution, "lib", "cli.js");
+  process.argv[1] = join(distribution, "lib", "cli.cjs");
+  createRequire(process.argv[1])("./chunks/script-loader.cjs").cacheCode(process.argv.slice(2));
   if (["serve", "backup"].includes(first))
     createRequire(process.argv[1])("../../cjs/thread-pool.cjs").sizeThreadPool(process.argv.slice(3), process.env);
 }

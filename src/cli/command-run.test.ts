@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "commander";
 import { type CommandRun, describeRun } from "./command-run.ts";
-import { programFor } from "./program.ts";
+import { wholeProgram } from "./program.ts";
 
 function usersOfClusters(command: Command, words: readonly string[] = []): [string, Command][] {
   const below = command.commands.flatMap((each) => usersOfClusters(each, [...words, each.name()]));
@@ -10,7 +10,7 @@ function usersOfClusters(command: Command, words: readonly string[] = []): [stri
 }
 
 test("only these commands work on a read-only cluster", async () => {
-  const { program } = await programFor(["--help"]);
+  const program = await wholeProgram();
   const reading = usersOfClusters(program).flatMap(([name, command]) => {
     describeRun(command, name);
     return (command.getOptionValue("run") as CommandRun).changes === null ? name : [];

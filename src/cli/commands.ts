@@ -77,7 +77,7 @@ export const MEANINGS: Readonly<Record<string, readonly string[]>> = {
 
 /**
  * Loaders for the commands. To keep startup fast, a command's module is loaded only when the
- * command is used or when the help lists all commands.
+ * command is used.
  */
 export const COMMANDS: Record<string, Loader> = Object.fromEntries(
   Object.values(SECTIONS).flatMap((commands) => Object.entries(commands).map(([name, [, load]]) => [name, load])),

@@ -1,4 +1,3 @@
-import { createInterface } from "node:readline/promises";
 import { ExitCode, Failure } from "../runtime/failure.ts";
 import { note } from "./output/output.ts";
 
@@ -13,6 +12,7 @@ export async function confirmLoss(): Promise<boolean> {
       "Use --yes to confirm.",
       ExitCode.usage,
     );
+  const { createInterface } = process.getBuiltinModule("node:readline/promises");
   const questions = createInterface({ input: process.stdin, output: process.stderr });
   try {
     return /^y(es)?$/i.test((await questions.question("Continue? [y/N] ")).trim());

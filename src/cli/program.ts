@@ -51,9 +51,9 @@ function exitWithPackageManager(): void {
 }
 
 /**
- * Returns the parser for a command line, and the arguments to parse. Loads only the command named
- * in `words`, or all commands if none is named. `args` begins with the default command if `words`
- * contains no command.
+ * Returns the parser for a command line, and the arguments to parse. Loads only the commands named
+ * in `words`, because the help lists no more than names and summaries. `args` begins with the default
+ * command if `words` contains no command.
  */
 export async function programFor(words: readonly string[]): Promise<{ program: Command; args: string[] }> {
   const [first] = words;
@@ -72,11 +72,19 @@ export async function programFor(words: readonly string[]): Promise<{ program: C
     });
   for (const [section, commands] of Object.entries(SECTIONS))
     for (const [name, [summary, load]] of Object.entries(commands))
-      if (wanted.includes(name)) program.addCommand((await load()).define().summary(summary).helpGroup(`${section}:`));
+      if (wanted.includes(name)) {
+        const command = args.includes(name) ? (await load()).define() : new Command(name);
+        program.addCommand(command.summary(summary).helpGroup(`${section}:`));
+      }
   program.commandsGroup("Help:").helpCommand("help [command]", "show a command's options, with examples");
   configureErrors(program);
   program.configureHelp({ optionDescription, subcommandTerm: (command) => command.name() });
   return { program, args: [...args] };
+}
+
+/** Returns the parser with all commands loaded. */
+export async function wholeProgram(): Promise<Command> {
+  return (await programFor(["help", ...Object.keys(COMMANDS)])).program;
 }
 
 function commandPath(command: Command): string {

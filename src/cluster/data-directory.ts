@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { access, constants, copyFile, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir, userInfo } from "node:os";
@@ -58,6 +57,7 @@ export async function createTemporaryDirectory(announce: (directory: string) => 
   try {
     await createPrivateDirectory(parent);
     await deleteAbandoned(parent);
+    const { randomBytes } = process.getBuiltinModule("node:crypto");
     const directory = join(parent, `cluster-${randomBytes(6).toString("hex")}`);
     announce(directory);
     await mkdir(directory, { mode: 0o700 });

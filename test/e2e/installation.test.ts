@@ -40,7 +40,7 @@ function run(args: readonly string[]): { status: number | null; stderr: string }
 
 for (const [entry, args] of ENTRIES) {
   test(`${entry}: the error for an incomplete clone names the missing part and suggests \`npm start\``, () => {
-    for (const missing of ["cli.js", "package"]) {
+    for (const missing of ["cli.cjs", "package"]) {
       if (missing === "package") symlinkSync(join(repositoryRoot(), "dist"), join(clone, "dist"));
       const { status, stderr } = run(args());
       rmSync(join(clone, "dist"), { force: true });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { programFor } from "../../src/cli/program.ts";
+import { wholeProgram } from "../../src/cli/program.ts";
 import { COMMAND_RIGHTS } from "../../src/cli/reference/command-rights.ts";
 import { GENERATED_LISTS, withList } from "../../src/cli/reference/generated-lists.ts";
 import { read } from "./source.ts";
@@ -16,7 +16,7 @@ const DESCRIBED_IN_WORDS = /^(apply|export|dlq|schema|events|console|doctor)\b/;
 const LOCAL = /^(env|fault|snapshot|stop|time)\b/;
 
 test("rights are declared for exactly the commands that connect to any cluster", async () => {
-  const { program } = await programFor(["--help"]);
+  const program = await wholeProgram();
   const clients = program.commands
     .flatMap((top) => [
       [top.name(), top] as const,

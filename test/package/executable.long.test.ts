@@ -54,7 +54,7 @@ describe("the single executable, without Node on the PATH", { skip: skipWithoutP
     const [version] = await Promise.all([1, 2, 3].map(() => outputOf("holdfast --version")));
     const cache = join(folder, "cache", "holdfast");
     const library = join(cache, readdirSync(cache)[0], "dist", "lib");
-    truncateSync(join(library, "cli.js"));
+    truncateSync(join(library, "cli.cjs"));
     rmSync(join(library, "chunks"), { recursive: true });
     assert.equal(await outputOf("holdfast --version"), version);
   });

@@ -1,4 +1,6 @@
+import { createRequire } from "node:module";
 import { Readable, Writable } from "node:stream";
+import { fileURLToPath } from "node:url";
 import { type MessagePort, parentPort } from "node:worker_threads";
 
 // A thread that runs the bundled command line once for each message from `runMain`. A thread has its
@@ -22,10 +24,11 @@ export interface Reply {
 /** Size of the pieces in which input arrives, as through a pipe. */
 const PIPE_BYTES = 65_536;
 const port = parentPort as MessagePort;
+const require = createRequire(import.meta.url);
 let runs = 0;
 
 port.on("message", async ({ entry = "cli", args, env, input }: Command) => {
-  const program = new URL(`../../dist/lib/${entry}.js`, import.meta.url);
+  const program = new URL(`../../dist/lib/${entry === "cli" ? "cli.cjs" : `${entry}.js`}`, import.meta.url);
   process.argv = [process.execPath, program.pathname, ...args];
   for (const name of Object.keys(process.env)) delete process.env[name];
   for (const [name, value] of Object.entries(env)) if (value !== undefined) process.env[name] = value;
@@ -44,8 +47,10 @@ port.on("message", async ({ entry = "cli", args, env, input }: Command) => {
     port.postMessage({ code, stdout: Buffer.concat(stdout), stderr: Buffer.concat(stderr) } satisfies Reply);
   });
   port.unref();
-  // With a new query, Node runs the entry point again, but reuses the modules that it imports.
-  await import(`${program.href}?run=${++runs}`);
+  // With a new query and no entry in this cache, Node runs the entry point again, but reuses the modules that it imports.
+  delete require.cache[fileURLToPath(program)];
+  if (entry === "cli") require(fileURLToPath(program));
+  else await import(`${program.href}?run=${++runs}`);
 });
 
 function* piecesOf(bytes: Buffer): Generator<Buffer> {

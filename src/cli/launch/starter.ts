@@ -103,7 +103,7 @@ export class Starter {
     // This matches a shell that runs this program's command line, or the wrapper of a Node version
     // manager.
     const words = normalizeCommand(process.argv.slice(2).join(" "));
-    return ["holdfast", "cli.js"].some((name) => `${normalizeCommand(command)} `.includes(` ${name}${words} `));
+    return ["holdfast", "cli.cjs"].some((name) => `${normalizeCommand(command)} `.includes(` ${name}${words} `));
   }
 
   /**

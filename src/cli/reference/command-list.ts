@@ -1,9 +1,9 @@
 import type { Command } from "commander";
-import { programFor } from "../program.ts";
+import { wholeProgram } from "../program.ts";
 
 /** Returns the tables of commands in docs/guide/cli.md, with the sections and summaries of `--help`. */
 export async function commandList(): Promise<string> {
-  const { program } = await programFor(["--help"]);
+  const program = await wholeProgram();
   const sections = Map.groupBy(program.commands, (command) => command.helpGroup().replace(/:$/, ""));
   return [...sections]
     .map(([title, commands]) => [`### ${title}\n`, "| command | what it does |", "|---|---|", ...commands.map(rowOf)])

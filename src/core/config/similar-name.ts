@@ -41,3 +41,8 @@ function editDistance(from: string, to: string, limit: number): number {
   }
   return previous[to.length];
 }
+
+/** Returns why a misspelling of `name` stops the start. */
+export function misspellingReason(name: string, risk: "lose" | "expose"): string {
+  return `unknown config, and ignoring it could ${risk} data; use ${name} instead, or remove it`;
+}

@@ -2,8 +2,7 @@ import type { TopicNames } from "./catalogue.ts";
 import type { ConfigValues, NodeConfig } from "./node-config.ts";
 import type { Problems } from "./problems.ts";
 import { bucketUrlOf, type Rule, S3_RULES, type S3Settings, SOURCE_NAMES, sourceNamed } from "./s3-settings.ts";
-import { misspellingReason } from "./security/misspellings.ts";
-import { findSimilarName } from "./similar-name.ts";
+import { findSimilarName, misspellingReason } from "./similar-name.ts";
 
 /** The topic that lists the remote segments. */
 export const REMOTE_METADATA_TOPIC = "__remote_log_metadata";

@@ -136,9 +136,39 @@ const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
  * Defines a message. `versions` is its version range in Kafka 4.4.0. `flexible` is the range of
  * versions that use compact lengths and tagged fields.
  */
-export function message<F extends Fields>(name: string, versions: string, flexible: string, fields: F): Schema<F> {
-  const { min, max } = versionRange(versions);
-  return { name, versions, flexible, minVersion: min, maxVersion: max, fields, codecs: [] };
+export function message<F extends Fields>(
+  name: string,
+  versions: string,
+  flexible: string,
+  fields: F | (() => F),
+): Schema<F> {
+  return new Message(name, versions, flexible, fields);
+}
+
+/** The APIs pass their fields as a function, because a command uses few of them, and creating all would slow its start. */
+class Message<F extends Fields> implements Schema<F> {
+  readonly name: string;
+  readonly versions: string;
+  readonly flexible: string;
+  readonly minVersion: number;
+  readonly maxVersion: number;
+  readonly codecs: unknown[] = [];
+  private definition: F | (() => F);
+
+  constructor(name: string, versions: string, flexible: string, fields: F | (() => F)) {
+    const { min, max } = versionRange(versions);
+    this.name = name;
+    this.versions = versions;
+    this.flexible = flexible;
+    this.minVersion = min;
+    this.maxVersion = max;
+    this.definition = fields;
+  }
+
+  get fields(): F {
+    if (typeof this.definition === "function") this.definition = this.definition();
+    return this.definition;
+  }
 }
 
 export function bool(versions: string, options?: FieldOptions<boolean>): Field<boolean> {
@@ -261,7 +291,7 @@ export function encodableArray(versions: string): EncodableArrayOf {
 export function elementSchema(schema: Schema, ...path: string[]): Schema {
   let { fields } = schema;
   for (const name of path) fields = fields[name].fields as Fields;
-  return { ...schema, name: [schema.name, ...path].join("_"), fields, codecs: [] };
+  return message([schema.name, ...path].join("_"), schema.versions, schema.flexible, fields);
 }
 
 function field<V, I>(

@@ -1,7 +1,7 @@
 // OpenSSL applies an authority's DNS constraints to a common name only if that has a dot and the certificate has no
 // DNS names. But the subject is the user in ACLs, so an authority for one domain could issue CN=admin.
 
-import { X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import type { ConnectionOptions, SecureContextOptions, TLSSocket, TlsOptions } from "node:tls";
 import { ProtocolError } from "../../core/protocol/protocol-error.ts";
 import { certificateFields, subjectParts } from "../../core/security/certificate-subject.ts";
@@ -50,14 +50,18 @@ function subjectProblem(peer: X509Certificate, { ca }: SecureContextOptions): st
   }
 }
 
+function parse(pem: string | Buffer): X509Certificate {
+  return new (process.getBuiltinModule("node:crypto").X509Certificate)(pem);
+}
+
 function intermediatesOf(store: object): X509Certificate[] {
-  const all = (store as string[]).map((pem) => new X509Certificate(pem));
+  const all = (store as string[]).map(parse);
   return all.filter((subject) => all.some((issuer) => issuer.subject !== subject.subject && isIssuer(issuer, subject)));
 }
 
 function isTop({ raw }: X509Certificate, store: readonly (string | Buffer)[]): boolean {
   const isSame = (other: X509Certificate): boolean => other.raw.equals(raw);
-  return store.some((pem) => isSame(new X509Certificate(pem))) && !INTERMEDIATES.get(store)?.some(isSame);
+  return store.some((pem) => isSame(parse(pem))) && !INTERMEDIATES.get(store)?.some(isSame);
 }
 
 function allowsSubject(authority: X509Certificate, peer: X509Certificate): boolean {

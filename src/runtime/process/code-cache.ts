@@ -1,15 +1,21 @@
 import { isAscii } from "node:buffer";
 import { accessSync, constants, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { cachedDataVersionTag } from "node:v8";
 import { Script } from "node:vm";
-import { crc32 } from "node:zlib";
 
 const CHECKSUM_BYTES = 4;
 const NEWLINE = 10;
+const MODULE_HEAD = Buffer.from('(function (exports, require, module, __filename) { "use strict";\n');
+const MODULE_END = Buffer.from("\n})");
+
+let engine: string | null = null;
+
+// The library imports this file without using it, so these modules are loaded on first use.
+const crc32 = (bytes: Buffer): number => process.getBuiltinModule("node:zlib").crc32(bytes);
+const cachedDataVersionTag = (): number => process.getBuiltinModule("node:v8").cachedDataVersionTag();
 
 /**
- * A script whose compiled code is cached next to its file. That location is safe, because anyone who
+ * A script whose compiled code is cached, by default next to its file. That location is safe, because anyone who
  * can modify the cache can also modify the script. Node's own cache is not used, because it lacks
  * the functions that V8 compiles on their first call.
  */
@@ -18,20 +24,28 @@ export class CachedScript {
   readonly isCached: boolean;
   private readonly script: Script;
   private readonly cacheFile: string;
-  private readonly flags = cachedDataVersionTag();
+  /** V8's flags when the script was compiled; null if it runs from cached code, whose flags V8 has checked. */
+  private readonly flags: number | null;
   /** Identifies the engine and the source; null if no other process could use the code. */
   private readonly origin: string | null;
 
   /** The first line of `source` precedes the file's text, so that positions match those of the file. */
-  constructor(path: string, source: Buffer) {
-    const engine = engineIdentity();
-    this.cacheFile = `${path}.code`;
-    this.origin = engine === null ? null : [engine, this.flags, source.length, crc32(source)].join();
+  constructor(path: string, source: Buffer, cacheFile = `${path}.code`) {
+    engine ??= engineIdentity();
+    this.cacheFile = cacheFile;
+    this.origin = engine === null ? null : [engine, source.length, crc32(source)].join();
     const saved = this.read();
     // Decoding UTF-8 takes many times as long as copying.
     const text = source.toString(isAscii(source) ? "latin1" : "utf8");
     this.script = new Script(text, { filename: path, lineOffset: -1, ...(saved && { cachedData: saved }) });
     this.isCached = saved !== null && this.script.cachedDataRejected !== true;
+    this.flags = this.isCached ? null : cachedDataVersionTag();
+  }
+
+  /** Reads a CommonJS file. The script's value is a function of `exports`, `require`, `module` and `__filename`. */
+  static ofModule(path: string, cacheFile?: string): CachedScript {
+    const source = Buffer.concat([MODULE_HEAD, readFileSync(path), MODULE_END]);
+    return new CachedScript(path, source, cacheFile);
   }
 
   /** Runs the script, and returns the value of its last statement. */

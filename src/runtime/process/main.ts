@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { createRequire, Module } from "node:module";
 import { fileURLToPath } from "node:url";
 import { CachedScript } from "./code-cache.ts";
@@ -28,8 +28,7 @@ export async function serve(options: ServeOptions): Promise<void> {
 async function load(): Promise<{ program: Program; saveCode: () => void }> {
   const path = fileURLToPath(BUNDLE);
   if (!existsSync(path)) return { program: await import("./serve-node.ts"), saveCode: () => undefined };
-  const head = Buffer.from('(function (exports, require, module, __filename) { "use strict";\n');
-  const script = new CachedScript(path, Buffer.concat([head, readFileSync(path), Buffer.from("\n})")]));
+  const script = CachedScript.ofModule(path);
   const module = new Module(path);
   const require = createRequire(path);
   (script.run() as (...scope: unknown[]) => void)(module.exports, require, module, path);

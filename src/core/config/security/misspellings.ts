@@ -7,7 +7,7 @@ import type { ConfigDefinition } from "../definition.ts";
 import { clientAuthOf, ListenerValues } from "../listener-values.ts";
 import type { NodeConfig } from "../node-config.ts";
 import type { Problems } from "../problems.ts";
-import { findSimilarName } from "../similar-name.ts";
+import { findSimilarName, misspellingReason } from "../similar-name.ts";
 import { baseConfigName, brokerSynonyms, unitFactor } from "../synonyms.ts";
 import { usesSasl } from "./login-settings.ts";
 
@@ -194,11 +194,6 @@ export function rejectUnsafeMisspellings(config: NodeConfig, problems: Problems)
     const prefix = intent.listener === null ? [] : ["listener.name", intent.listener, intent.mechanism ?? []];
     problems.error(given, misspellingReason([...prefix.flat(), intent.name].join("."), risk));
   }
-}
-
-/** Returns why a misspelling of `name` stops the start. */
-export function misspellingReason(name: string, risk: GuardGroup["risk"]): string {
-  return `unknown config, and ignoring it could ${risk} data; use ${name} instead, or remove it`;
 }
 
 function isUnderstood(config: NodeConfig, name: string): boolean {

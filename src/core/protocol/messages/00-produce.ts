@@ -16,7 +16,7 @@
  */
 import { array, int16, int32, int64, message, records, string, struct, uuid, type Value } from "../schema.ts";
 
-export const ProduceRequest = message("ProduceRequest", "3-13", "9+", {
+export const ProduceRequest = message("ProduceRequest", "3-13", "9+", () => ({
   transactionalId: string("3+", { nullable: "3+", default: null }),
   acks: int16("0+"),
   timeoutMs: int32("0+"),
@@ -28,10 +28,10 @@ export const ProduceRequest = message("ProduceRequest", "3-13", "9+", {
       records: records("0+", { nullable: "0+" }),
     }),
   }),
-});
+}));
 export type ProduceRequest = Value<typeof ProduceRequest>;
 
-export const ProduceResponse = message("ProduceResponse", "3-13", "9+", {
+export const ProduceResponse = message("ProduceResponse", "3-13", "9+", () => ({
   responses: array("0+").of({
     name: string("0-12", { ignorable: true }),
     topicId: uuid("13+", { ignorable: true }),
@@ -59,5 +59,5 @@ export const ProduceResponse = message("ProduceResponse", "3-13", "9+", {
     port: int32("10+"),
     rack: string("10+", { nullable: "10+", default: null }),
   }),
-});
+}));
 export type ProduceResponse = Value<typeof ProduceResponse>;

@@ -52,7 +52,7 @@ import {
 } from "../schema.ts";
 import { VOTER_VIEW } from "../voter-view-field.ts";
 
-export const FetchRequest = message("FetchRequest", "4-18", "12+", {
+export const FetchRequest = message("FetchRequest", "4-18", "12+", () => ({
   clusterId: string("12+", { nullable: "12+", default: null, tag: 0, ignorable: true }),
   replicaId: int32("0-14", { default: -1 }),
   replicaState: struct("15+", { tag: 1 }).of({
@@ -104,10 +104,10 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
   }),
   wantsEmptyBatches: bool("12+", { tag: 10_004 }),
   voterView: struct("12+", { nullable: "12+", default: null, ignorable: true, tag: 10_005 }).of(VOTER_VIEW),
-});
+}));
 export type FetchRequest = Value<typeof FetchRequest>;
 
-export const FetchResponse = message("FetchResponse", "4-18", "12+", {
+export const FetchResponse = message("FetchResponse", "4-18", "12+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   errorCode: int16("7+", { ignorable: true }),
   sessionId: int32("7+"),
@@ -165,5 +165,5 @@ export const FetchResponse = message("FetchResponse", "4-18", "12+", {
   }),
   knownDirectoryId: uuid("12+", { tag: 10_000 }),
   allowsFetchingAhead: bool("12+", { tag: 10_001, ignorable: true }),
-});
+}));
 export type FetchResponse = Value<typeof FetchResponse>;

@@ -19,7 +19,7 @@ import { array, bool, int8, int16, int32, int64, message, string, type Value } f
 /** The `replicaId` of a tool that wants the state of this replica, even if it does not lead. Fetch has it too. */
 export const DEBUGGING_REPLICA = -2;
 
-export const ListOffsetsRequest = message("ListOffsetsRequest", "1-11", "6+", {
+export const ListOffsetsRequest = message("ListOffsetsRequest", "1-11", "6+", () => ({
   replicaId: int32("0+"),
   isolationLevel: int8("2+"),
   topics: array("0+").of({
@@ -31,10 +31,10 @@ export const ListOffsetsRequest = message("ListOffsetsRequest", "1-11", "6+", {
     }),
   }),
   timeoutMs: int32("10+", { ignorable: true }),
-});
+}));
 export type ListOffsetsRequest = Value<typeof ListOffsetsRequest>;
 
-export const ListOffsetsResponse = message("ListOffsetsResponse", "1-11", "6+", {
+export const ListOffsetsResponse = message("ListOffsetsResponse", "1-11", "6+", () => ({
   throttleTimeMs: int32("2+", { ignorable: true }),
   topics: array("0+").of({
     name: string("0+"),
@@ -48,5 +48,5 @@ export const ListOffsetsResponse = message("ListOffsetsResponse", "1-11", "6+", 
       mayHideCommitted: bool("6+", { tag: 10_000, ignorable: true }),
     }),
   }),
-});
+}));
 export type ListOffsetsResponse = Value<typeof ListOffsetsResponse>;

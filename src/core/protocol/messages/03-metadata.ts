@@ -20,7 +20,7 @@
  */
 import { array, bool, encodableArray, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
-export const MetadataRequest = message("MetadataRequest", "0-13", "9+", {
+export const MetadataRequest = message("MetadataRequest", "0-13", "9+", () => ({
   topics: array("0+", { nullable: "1+" }).of({
     topicId: uuid("10+", { ignorable: true }),
     name: string("0+", { nullable: "10+" }),
@@ -28,10 +28,10 @@ export const MetadataRequest = message("MetadataRequest", "0-13", "9+", {
   allowAutoTopicCreation: bool("4+", { default: true }),
   includeClusterAuthorizedOperations: bool("8-10"),
   includeTopicAuthorizedOperations: bool("8+"),
-});
+}));
 export type MetadataRequest = Value<typeof MetadataRequest>;
 
-export const MetadataResponse = message("MetadataResponse", "0-13", "9+", {
+export const MetadataResponse = message("MetadataResponse", "0-13", "9+", () => ({
   throttleTimeMs: int32("3+", { ignorable: true }),
   brokers: array("0+").of({
     nodeId: int32("0+"),
@@ -59,5 +59,5 @@ export const MetadataResponse = message("MetadataResponse", "0-13", "9+", {
   }),
   clusterAuthorizedOperations: int32("8-10", { default: -2147483648 }),
   errorCode: int16("13+", { ignorable: true }),
-});
+}));
 export type MetadataResponse = Value<typeof MetadataResponse>;

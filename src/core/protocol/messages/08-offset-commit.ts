@@ -13,7 +13,7 @@
  */
 import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const OffsetCommitRequest = message("OffsetCommitRequest", "2-10", "8+", {
+export const OffsetCommitRequest = message("OffsetCommitRequest", "2-10", "8+", () => ({
   groupId: string("0+"),
   generationIdOrMemberEpoch: int32("1+", { default: -1, ignorable: true }),
   memberId: string("1+", { ignorable: true }),
@@ -29,10 +29,10 @@ export const OffsetCommitRequest = message("OffsetCommitRequest", "2-10", "8+", 
       committedMetadata: string("0+", { nullable: "0+" }),
     }),
   }),
-});
+}));
 export type OffsetCommitRequest = Value<typeof OffsetCommitRequest>;
 
-export const OffsetCommitResponse = message("OffsetCommitResponse", "2-10", "8+", {
+export const OffsetCommitResponse = message("OffsetCommitResponse", "2-10", "8+", () => ({
   throttleTimeMs: int32("3+", { ignorable: true }),
   topics: array("0+").of({
     name: string("0-9", { ignorable: true }),
@@ -42,5 +42,5 @@ export const OffsetCommitResponse = message("OffsetCommitResponse", "2-10", "8+"
       errorCode: int16("0+"),
     }),
   }),
-});
+}));
 export type OffsetCommitResponse = Value<typeof OffsetCommitResponse>;

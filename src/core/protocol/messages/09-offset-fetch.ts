@@ -15,7 +15,7 @@
  */
 import { array, bool, encodableArray, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const OffsetFetchRequest = message("OffsetFetchRequest", "1-10", "6+", {
+export const OffsetFetchRequest = message("OffsetFetchRequest", "1-10", "6+", () => ({
   groupId: string("0-7"),
   topics: array("0-7", { nullable: "2-7" }).of({
     name: string("0-7"),
@@ -32,10 +32,10 @@ export const OffsetFetchRequest = message("OffsetFetchRequest", "1-10", "6+", {
     }),
   }),
   requireStable: bool("7+"),
-});
+}));
 export type OffsetFetchRequest = Value<typeof OffsetFetchRequest>;
 
-export const OffsetFetchResponse = message("OffsetFetchResponse", "1-10", "6+", {
+export const OffsetFetchResponse = message("OffsetFetchResponse", "1-10", "6+", () => ({
   throttleTimeMs: int32("3+", { ignorable: true }),
   topics: array("0-7").of({
     name: string("0-7"),
@@ -63,5 +63,5 @@ export const OffsetFetchResponse = message("OffsetFetchResponse", "1-10", "6+", 
     }),
     errorCode: int16("8+"),
   }),
-});
+}));
 export type OffsetFetchResponse = Value<typeof OffsetFetchResponse>;

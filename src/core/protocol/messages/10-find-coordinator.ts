@@ -13,14 +13,14 @@
  */
 import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const FindCoordinatorRequest = message("FindCoordinatorRequest", "0-6", "3+", {
+export const FindCoordinatorRequest = message("FindCoordinatorRequest", "0-6", "3+", () => ({
   key: string("0-3"),
   keyType: int8("1+"),
   coordinatorKeys: array("4+").of("string"),
-});
+}));
 export type FindCoordinatorRequest = Value<typeof FindCoordinatorRequest>;
 
-export const FindCoordinatorResponse = message("FindCoordinatorResponse", "0-6", "3+", {
+export const FindCoordinatorResponse = message("FindCoordinatorResponse", "0-6", "3+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   errorCode: int16("0-3"),
   errorMessage: string("1-3", { nullable: "1-3", ignorable: true }),
@@ -35,5 +35,5 @@ export const FindCoordinatorResponse = message("FindCoordinatorResponse", "0-6",
     errorCode: int16("4+"),
     errorMessage: string("4+", { nullable: "4+", ignorable: true }),
   }),
-});
+}));
 export type FindCoordinatorResponse = Value<typeof FindCoordinatorResponse>;

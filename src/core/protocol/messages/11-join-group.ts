@@ -14,7 +14,7 @@
  */
 import { array, bool, bytes, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const JoinGroupRequest = message("JoinGroupRequest", "0-9", "6+", {
+export const JoinGroupRequest = message("JoinGroupRequest", "0-9", "6+", () => ({
   groupId: string("0+"),
   sessionTimeoutMs: int32("0+"),
   rebalanceTimeoutMs: int32("1+", { default: -1, ignorable: true }),
@@ -26,10 +26,10 @@ export const JoinGroupRequest = message("JoinGroupRequest", "0-9", "6+", {
     metadata: bytes("0+"),
   }),
   reason: string("8+", { nullable: "8+", default: null, ignorable: true }),
-});
+}));
 export type JoinGroupRequest = Value<typeof JoinGroupRequest>;
 
-export const JoinGroupResponse = message("JoinGroupResponse", "0-9", "6+", {
+export const JoinGroupResponse = message("JoinGroupResponse", "0-9", "6+", () => ({
   throttleTimeMs: int32("2+", { ignorable: true }),
   errorCode: int16("0+"),
   generationId: int32("0+", { default: -1 }),
@@ -43,5 +43,5 @@ export const JoinGroupResponse = message("JoinGroupResponse", "0-9", "6+", {
     groupInstanceId: string("5+", { nullable: "5+", default: null, ignorable: true }),
     metadata: bytes("0+"),
   }),
-});
+}));
 export type JoinGroupResponse = Value<typeof JoinGroupResponse>;

@@ -9,16 +9,16 @@
  */
 import { int16, int32, message, string, type Value } from "../schema.ts";
 
-export const HeartbeatRequest = message("HeartbeatRequest", "0-4", "4+", {
+export const HeartbeatRequest = message("HeartbeatRequest", "0-4", "4+", () => ({
   groupId: string("0+"),
   generationId: int32("0+"),
   memberId: string("0+"),
   groupInstanceId: string("3+", { nullable: "3+", default: null }),
-});
+}));
 export type HeartbeatRequest = Value<typeof HeartbeatRequest>;
 
-export const HeartbeatResponse = message("HeartbeatResponse", "0-4", "4+", {
+export const HeartbeatResponse = message("HeartbeatResponse", "0-4", "4+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   errorCode: int16("0+"),
-});
+}));
 export type HeartbeatResponse = Value<typeof HeartbeatResponse>;

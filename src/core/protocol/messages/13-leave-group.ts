@@ -11,7 +11,7 @@
  */
 import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const LeaveGroupRequest = message("LeaveGroupRequest", "0-5", "4+", {
+export const LeaveGroupRequest = message("LeaveGroupRequest", "0-5", "4+", () => ({
   groupId: string("0+"),
   memberId: string("0-2"),
   members: array("3+").of({
@@ -19,10 +19,10 @@ export const LeaveGroupRequest = message("LeaveGroupRequest", "0-5", "4+", {
     groupInstanceId: string("3+", { nullable: "3+", default: null }),
     reason: string("5+", { nullable: "5+", default: null, ignorable: true }),
   }),
-});
+}));
 export type LeaveGroupRequest = Value<typeof LeaveGroupRequest>;
 
-export const LeaveGroupResponse = message("LeaveGroupResponse", "0-5", "4+", {
+export const LeaveGroupResponse = message("LeaveGroupResponse", "0-5", "4+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   errorCode: int16("0+"),
   members: array("3+").of({
@@ -30,5 +30,5 @@ export const LeaveGroupResponse = message("LeaveGroupResponse", "0-5", "4+", {
     groupInstanceId: string("3+", { nullable: "3+" }),
     errorCode: int16("3+"),
   }),
-});
+}));
 export type LeaveGroupResponse = Value<typeof LeaveGroupResponse>;

@@ -10,7 +10,7 @@
  */
 import { array, bytes, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const SyncGroupRequest = message("SyncGroupRequest", "0-5", "4+", {
+export const SyncGroupRequest = message("SyncGroupRequest", "0-5", "4+", () => ({
   groupId: string("0+"),
   generationId: int32("0+"),
   memberId: string("0+"),
@@ -21,14 +21,14 @@ export const SyncGroupRequest = message("SyncGroupRequest", "0-5", "4+", {
     memberId: string("0+"),
     assignment: bytes("0+"),
   }),
-});
+}));
 export type SyncGroupRequest = Value<typeof SyncGroupRequest>;
 
-export const SyncGroupResponse = message("SyncGroupResponse", "0-5", "4+", {
+export const SyncGroupResponse = message("SyncGroupResponse", "0-5", "4+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   errorCode: int16("0+"),
   protocolType: string("5+", { nullable: "5+", default: null, ignorable: true }),
   protocolName: string("5+", { nullable: "5+", default: null, ignorable: true }),
   assignment: bytes("0+"),
-});
+}));
 export type SyncGroupResponse = Value<typeof SyncGroupResponse>;

@@ -11,13 +11,13 @@
  */
 import { array, bool, bytes, encodableArray, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const DescribeGroupsRequest = message("DescribeGroupsRequest", "0-6", "5+", {
+export const DescribeGroupsRequest = message("DescribeGroupsRequest", "0-6", "5+", () => ({
   groups: array("0+").of("string"),
   includeAuthorizedOperations: bool("3+"),
-});
+}));
 export type DescribeGroupsRequest = Value<typeof DescribeGroupsRequest>;
 
-export const DescribeGroupsResponse = message("DescribeGroupsResponse", "0-6", "5+", {
+export const DescribeGroupsResponse = message("DescribeGroupsResponse", "0-6", "5+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   groups: encodableArray("0+").of({
     errorCode: int16("0+"),
@@ -36,5 +36,5 @@ export const DescribeGroupsResponse = message("DescribeGroupsResponse", "0-6", "
     }),
     authorizedOperations: int32("3+", { default: -2147483648 }),
   }),
-});
+}));
 export type DescribeGroupsResponse = Value<typeof DescribeGroupsResponse>;

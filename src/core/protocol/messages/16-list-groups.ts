@@ -10,13 +10,13 @@
  */
 import { array, encodableArray, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const ListGroupsRequest = message("ListGroupsRequest", "0-5", "3+", {
+export const ListGroupsRequest = message("ListGroupsRequest", "0-5", "3+", () => ({
   statesFilter: array("4+").of("string"),
   typesFilter: array("5+").of("string"),
-});
+}));
 export type ListGroupsRequest = Value<typeof ListGroupsRequest>;
 
-export const ListGroupsResponse = message("ListGroupsResponse", "0-5", "3+", {
+export const ListGroupsResponse = message("ListGroupsResponse", "0-5", "3+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   errorCode: int16("0+"),
   groups: encodableArray("0+").of({
@@ -25,5 +25,5 @@ export const ListGroupsResponse = message("ListGroupsResponse", "0-5", "3+", {
     groupState: string("4+", { ignorable: true }),
     groupType: string("5+", { ignorable: true }),
   }),
-});
+}));
 export type ListGroupsResponse = Value<typeof ListGroupsResponse>;

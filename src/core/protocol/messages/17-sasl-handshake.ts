@@ -6,13 +6,13 @@
  */
 import { array, int16, message, string, type Value } from "../schema.ts";
 
-export const SaslHandshakeRequest = message("SaslHandshakeRequest", "0-1", "none", {
+export const SaslHandshakeRequest = message("SaslHandshakeRequest", "0-1", "none", () => ({
   mechanism: string("0+"),
-});
+}));
 export type SaslHandshakeRequest = Value<typeof SaslHandshakeRequest>;
 
-export const SaslHandshakeResponse = message("SaslHandshakeResponse", "0-1", "none", {
+export const SaslHandshakeResponse = message("SaslHandshakeResponse", "0-1", "none", () => ({
   errorCode: int16("0+"),
   mechanisms: array("0+").of("string"),
-});
+}));
 export type SaslHandshakeResponse = Value<typeof SaslHandshakeResponse>;

@@ -47,7 +47,7 @@ const LINK_PROBE = {
   padding: bytes("3+", { tag: 10_002, ignorable: true }),
 };
 
-export const ApiVersionsRequest = message("ApiVersionsRequest", "0-5", "3+", {
+export const ApiVersionsRequest = message("ApiVersionsRequest", "0-5", "3+", () => ({
   clientSoftwareName: string("3+", { ignorable: true }),
   clientSoftwareVersion: string("3+", { ignorable: true }),
   clusterId: string("5+", { nullable: "5+", default: null, ignorable: true }),
@@ -55,11 +55,11 @@ export const ApiVersionsRequest = message("ApiVersionsRequest", "0-5", "3+", {
   /** Holdfast's own: the process that another broker means to reach, as it is registered. */
   incarnationId: uuid("3+", { tag: 10_000, ignorable: true }),
   ...LINK_PROBE,
-});
+}));
 export type ApiVersionsRequest = Value<typeof ApiVersionsRequest>;
 export type LinkReport = NonNullable<ApiVersionsRequest["linkReport"]>;
 
-export const ApiVersionsResponse = message("ApiVersionsResponse", "0-5", "3+", {
+export const ApiVersionsResponse = message("ApiVersionsResponse", "0-5", "3+", () => ({
   errorCode: int16("0+"),
   apiKeys: array("0+").of({
     apiKey: int16("0+"),
@@ -87,5 +87,5 @@ export const ApiVersionsResponse = message("ApiVersionsResponse", "0-5", "3+", {
     clusterId: string("3+"),
     nodeId: int32("3+"),
   }),
-});
+}));
 export type ApiVersionsResponse = Value<typeof ApiVersionsResponse>;

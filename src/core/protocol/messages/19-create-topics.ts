@@ -11,7 +11,7 @@
  */
 import { array, bool, int8, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
-export const CreateTopicsRequest = message("CreateTopicsRequest", "2-7", "5+", {
+export const CreateTopicsRequest = message("CreateTopicsRequest", "2-7", "5+", () => ({
   topics: array("0+").of({
     name: string("0+"),
     numPartitions: int32("0+"),
@@ -27,10 +27,10 @@ export const CreateTopicsRequest = message("CreateTopicsRequest", "2-7", "5+", {
   }),
   timeoutMs: int32("0+", { default: 60000 }),
   validateOnly: bool("1+"),
-});
+}));
 export type CreateTopicsRequest = Value<typeof CreateTopicsRequest>;
 
-export const CreateTopicsResponse = message("CreateTopicsResponse", "2-7", "5+", {
+export const CreateTopicsResponse = message("CreateTopicsResponse", "2-7", "5+", () => ({
   throttleTimeMs: int32("2+", { ignorable: true }),
   topics: array("0+").of({
     name: string("0+"),
@@ -48,5 +48,5 @@ export const CreateTopicsResponse = message("CreateTopicsResponse", "2-7", "5+",
       isSensitive: bool("5+"),
     }),
   }),
-});
+}));
 export type CreateTopicsResponse = Value<typeof CreateTopicsResponse>;

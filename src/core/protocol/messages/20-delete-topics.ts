@@ -10,17 +10,17 @@
  */
 import { array, int16, int32, message, string, uuid, type Value } from "../schema.ts";
 
-export const DeleteTopicsRequest = message("DeleteTopicsRequest", "1-6", "4+", {
+export const DeleteTopicsRequest = message("DeleteTopicsRequest", "1-6", "4+", () => ({
   topics: array("6+").of({
     name: string("6+", { nullable: "6+", default: null }),
     topicId: uuid("6+"),
   }),
   topicNames: array("0-5", { ignorable: true }).of("string"),
   timeoutMs: int32("0+"),
-});
+}));
 export type DeleteTopicsRequest = Value<typeof DeleteTopicsRequest>;
 
-export const DeleteTopicsResponse = message("DeleteTopicsResponse", "1-6", "4+", {
+export const DeleteTopicsResponse = message("DeleteTopicsResponse", "1-6", "4+", () => ({
   throttleTimeMs: int32("1+", { ignorable: true }),
   responses: array("0+").of({
     name: string("0+", { nullable: "6+" }),
@@ -28,5 +28,5 @@ export const DeleteTopicsResponse = message("DeleteTopicsResponse", "1-6", "4+",
     errorCode: int16("0+"),
     errorMessage: string("5+", { nullable: "5+", default: null, ignorable: true }),
   }),
-});
+}));
 export type DeleteTopicsResponse = Value<typeof DeleteTopicsResponse>;

@@ -7,7 +7,7 @@
  */
 import { array, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const DeleteRecordsRequest = message("DeleteRecordsRequest", "0-2", "2+", {
+export const DeleteRecordsRequest = message("DeleteRecordsRequest", "0-2", "2+", () => ({
   topics: array("0+").of({
     name: string("0+"),
     partitions: array("0+").of({
@@ -16,10 +16,10 @@ export const DeleteRecordsRequest = message("DeleteRecordsRequest", "0-2", "2+",
     }),
   }),
   timeoutMs: int32("0+"),
-});
+}));
 export type DeleteRecordsRequest = Value<typeof DeleteRecordsRequest>;
 
-export const DeleteRecordsResponse = message("DeleteRecordsResponse", "0-2", "2+", {
+export const DeleteRecordsResponse = message("DeleteRecordsResponse", "0-2", "2+", () => ({
   throttleTimeMs: int32("0+"),
   topics: array("0+").of({
     name: string("0+"),
@@ -29,5 +29,5 @@ export const DeleteRecordsResponse = message("DeleteRecordsResponse", "0-2", "2+
       errorCode: int16("0+"),
     }),
   }),
-});
+}));
 export type DeleteRecordsResponse = Value<typeof DeleteRecordsResponse>;

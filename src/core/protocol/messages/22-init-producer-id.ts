@@ -13,22 +13,22 @@
  */
 import { bool, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const InitProducerIdRequest = message("InitProducerIdRequest", "0-6", "2+", {
+export const InitProducerIdRequest = message("InitProducerIdRequest", "0-6", "2+", () => ({
   transactionalId: string("0+", { nullable: "0+" }),
   transactionTimeoutMs: int32("0+"),
   producerId: int64("3+", { default: -1 }),
   producerEpoch: int16("3+", { default: -1 }),
   enable2Pc: bool("6+"),
   keepPreparedTxn: bool("6+"),
-});
+}));
 export type InitProducerIdRequest = Value<typeof InitProducerIdRequest>;
 
-export const InitProducerIdResponse = message("InitProducerIdResponse", "0-6", "2+", {
+export const InitProducerIdResponse = message("InitProducerIdResponse", "0-6", "2+", () => ({
   throttleTimeMs: int32("0+", { ignorable: true }),
   errorCode: int16("0+"),
   producerId: int64("0+", { default: -1 }),
   producerEpoch: int16("0+"),
   ongoingTxnProducerId: int64("6+", { default: -1 }),
   ongoingTxnProducerEpoch: int16("6+", { default: -1 }),
-});
+}));
 export type InitProducerIdResponse = Value<typeof InitProducerIdResponse>;

@@ -8,7 +8,7 @@
  */
 import { array, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const OffsetForLeaderEpochRequest = message("OffsetForLeaderEpochRequest", "2-4", "4+", {
+export const OffsetForLeaderEpochRequest = message("OffsetForLeaderEpochRequest", "2-4", "4+", () => ({
   replicaId: int32("3+", { default: -2, ignorable: true }),
   topics: array("0+").of({
     topic: string("0+"),
@@ -18,10 +18,10 @@ export const OffsetForLeaderEpochRequest = message("OffsetForLeaderEpochRequest"
       leaderEpoch: int32("0+"),
     }),
   }),
-});
+}));
 export type OffsetForLeaderEpochRequest = Value<typeof OffsetForLeaderEpochRequest>;
 
-export const OffsetForLeaderEpochResponse = message("OffsetForLeaderEpochResponse", "2-4", "4+", {
+export const OffsetForLeaderEpochResponse = message("OffsetForLeaderEpochResponse", "2-4", "4+", () => ({
   throttleTimeMs: int32("2+", { ignorable: true }),
   topics: array("0+").of({
     topic: string("0+"),
@@ -32,5 +32,5 @@ export const OffsetForLeaderEpochResponse = message("OffsetForLeaderEpochRespons
       endOffset: int64("0+", { default: -1 }),
     }),
   }),
-});
+}));
 export type OffsetForLeaderEpochResponse = Value<typeof OffsetForLeaderEpochResponse>;

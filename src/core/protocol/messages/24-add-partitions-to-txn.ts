@@ -18,7 +18,7 @@ const addPartitionsToTxnTopic = {
   partitions: array("0+").of("int32"),
 };
 
-export const AddPartitionsToTxnRequest = message("AddPartitionsToTxnRequest", "0-5", "3+", {
+export const AddPartitionsToTxnRequest = message("AddPartitionsToTxnRequest", "0-5", "3+", () => ({
   transactions: array("4+").of({
     transactionalId: string("4+"),
     producerId: int64("4+"),
@@ -30,7 +30,7 @@ export const AddPartitionsToTxnRequest = message("AddPartitionsToTxnRequest", "0
   v3AndBelowProducerId: int64("0-3"),
   v3AndBelowProducerEpoch: int16("0-3"),
   v3AndBelowTopics: array("0-3").of(addPartitionsToTxnTopic),
-});
+}));
 export type AddPartitionsToTxnRequest = Value<typeof AddPartitionsToTxnRequest>;
 
 const addPartitionsToTxnPartitionResult = {
@@ -43,7 +43,7 @@ const addPartitionsToTxnTopicResult = {
   resultsByPartition: array("0+").of(addPartitionsToTxnPartitionResult),
 };
 
-export const AddPartitionsToTxnResponse = message("AddPartitionsToTxnResponse", "0-5", "3+", {
+export const AddPartitionsToTxnResponse = message("AddPartitionsToTxnResponse", "0-5", "3+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("4+", { ignorable: true }),
   resultsByTransaction: array("4+").of({
@@ -51,5 +51,5 @@ export const AddPartitionsToTxnResponse = message("AddPartitionsToTxnResponse", 
     topicResults: array("4+").of(addPartitionsToTxnTopicResult),
   }),
   resultsByTopicV3AndBelow: array("0-3").of(addPartitionsToTxnTopicResult),
-});
+}));
 export type AddPartitionsToTxnResponse = Value<typeof AddPartitionsToTxnResponse>;

@@ -9,16 +9,16 @@
  */
 import { int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const AddOffsetsToTxnRequest = message("AddOffsetsToTxnRequest", "0-4", "3+", {
+export const AddOffsetsToTxnRequest = message("AddOffsetsToTxnRequest", "0-4", "3+", () => ({
   transactionalId: string("0+"),
   producerId: int64("0+"),
   producerEpoch: int16("0+"),
   groupId: string("0+"),
-});
+}));
 export type AddOffsetsToTxnRequest = Value<typeof AddOffsetsToTxnRequest>;
 
-export const AddOffsetsToTxnResponse = message("AddOffsetsToTxnResponse", "0-4", "3+", {
+export const AddOffsetsToTxnResponse = message("AddOffsetsToTxnResponse", "0-4", "3+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
-});
+}));
 export type AddOffsetsToTxnResponse = Value<typeof AddOffsetsToTxnResponse>;

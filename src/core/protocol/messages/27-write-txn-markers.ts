@@ -7,7 +7,7 @@
  */
 import { array, bool, int8, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const WriteTxnMarkersRequest = message("WriteTxnMarkersRequest", "1-2", "1+", {
+export const WriteTxnMarkersRequest = message("WriteTxnMarkersRequest", "1-2", "1+", () => ({
   markers: array("0+").of({
     producerId: int64("0+"),
     producerEpoch: int16("0+"),
@@ -19,10 +19,10 @@ export const WriteTxnMarkersRequest = message("WriteTxnMarkersRequest", "1-2", "
     coordinatorEpoch: int32("0+"),
     transactionVersion: int8("2+", { ignorable: true }),
   }),
-});
+}));
 export type WriteTxnMarkersRequest = Value<typeof WriteTxnMarkersRequest>;
 
-export const WriteTxnMarkersResponse = message("WriteTxnMarkersResponse", "1-2", "1+", {
+export const WriteTxnMarkersResponse = message("WriteTxnMarkersResponse", "1-2", "1+", () => ({
   markers: array("0+").of({
     producerId: int64("0+"),
     topics: array("0+").of({
@@ -33,5 +33,5 @@ export const WriteTxnMarkersResponse = message("WriteTxnMarkersResponse", "1-2",
       }),
     }),
   }),
-});
+}));
 export type WriteTxnMarkersResponse = Value<typeof WriteTxnMarkersResponse>;

@@ -11,7 +11,7 @@
  */
 import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-6", "3+", {
+export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-6", "3+", () => ({
   transactionalId: string("0+"),
   groupId: string("0+"),
   producerId: int64("0+"),
@@ -29,10 +29,10 @@ export const TxnOffsetCommitRequest = message("TxnOffsetCommitRequest", "0-6", "
       committedMetadata: string("0+", { nullable: "0+" }),
     }),
   }),
-});
+}));
 export type TxnOffsetCommitRequest = Value<typeof TxnOffsetCommitRequest>;
 
-export const TxnOffsetCommitResponse = message("TxnOffsetCommitResponse", "0-6", "3+", {
+export const TxnOffsetCommitResponse = message("TxnOffsetCommitResponse", "0-6", "3+", () => ({
   throttleTimeMs: int32("0+"),
   topics: array("0+").of({
     name: string("0-5", { ignorable: true }),
@@ -42,5 +42,5 @@ export const TxnOffsetCommitResponse = message("TxnOffsetCommitResponse", "0-6",
       errorCode: int16("0+"),
     }),
   }),
-});
+}));
 export type TxnOffsetCommitResponse = Value<typeof TxnOffsetCommitResponse>;

@@ -7,7 +7,7 @@
  */
 import { array, encodableArray, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const DescribeAclsRequest = message("DescribeAclsRequest", "1-3", "2+", {
+export const DescribeAclsRequest = message("DescribeAclsRequest", "1-3", "2+", () => ({
   resourceTypeFilter: int8("0+"),
   resourceNameFilter: string("0+", { nullable: "0+" }),
   patternTypeFilter: int8("1+", { default: 3 }),
@@ -15,10 +15,10 @@ export const DescribeAclsRequest = message("DescribeAclsRequest", "1-3", "2+", {
   hostFilter: string("0+", { nullable: "0+" }),
   operation: int8("0+"),
   permissionType: int8("0+"),
-});
+}));
 export type DescribeAclsRequest = Value<typeof DescribeAclsRequest>;
 
-export const DescribeAclsResponse = message("DescribeAclsResponse", "1-3", "2+", {
+export const DescribeAclsResponse = message("DescribeAclsResponse", "1-3", "2+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+" }),
@@ -33,5 +33,5 @@ export const DescribeAclsResponse = message("DescribeAclsResponse", "1-3", "2+",
       permissionType: int8("0+"),
     }),
   }),
-});
+}));
 export type DescribeAclsResponse = Value<typeof DescribeAclsResponse>;

@@ -7,7 +7,7 @@
  */
 import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const CreateAclsRequest = message("CreateAclsRequest", "1-3", "2+", {
+export const CreateAclsRequest = message("CreateAclsRequest", "1-3", "2+", () => ({
   creations: array("0+").of({
     resourceType: int8("0+"),
     resourceName: string("0+"),
@@ -17,14 +17,14 @@ export const CreateAclsRequest = message("CreateAclsRequest", "1-3", "2+", {
     operation: int8("0+"),
     permissionType: int8("0+"),
   }),
-});
+}));
 export type CreateAclsRequest = Value<typeof CreateAclsRequest>;
 
-export const CreateAclsResponse = message("CreateAclsResponse", "1-3", "2+", {
+export const CreateAclsResponse = message("CreateAclsResponse", "1-3", "2+", () => ({
   throttleTimeMs: int32("0+"),
   results: array("0+").of({
     errorCode: int16("0+"),
     errorMessage: string("0+", { nullable: "0+" }),
   }),
-});
+}));
 export type CreateAclsResponse = Value<typeof CreateAclsResponse>;

@@ -7,7 +7,7 @@
  */
 import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const DeleteAclsRequest = message("DeleteAclsRequest", "1-3", "2+", {
+export const DeleteAclsRequest = message("DeleteAclsRequest", "1-3", "2+", () => ({
   filters: array("0+").of({
     resourceTypeFilter: int8("0+"),
     resourceNameFilter: string("0+", { nullable: "0+" }),
@@ -17,10 +17,10 @@ export const DeleteAclsRequest = message("DeleteAclsRequest", "1-3", "2+", {
     operation: int8("0+"),
     permissionType: int8("0+"),
   }),
-});
+}));
 export type DeleteAclsRequest = Value<typeof DeleteAclsRequest>;
 
-export const DeleteAclsResponse = message("DeleteAclsResponse", "1-3", "2+", {
+export const DeleteAclsResponse = message("DeleteAclsResponse", "1-3", "2+", () => ({
   throttleTimeMs: int32("0+"),
   filterResults: array("0+").of({
     errorCode: int16("0+"),
@@ -37,5 +37,5 @@ export const DeleteAclsResponse = message("DeleteAclsResponse", "1-3", "2+", {
       permissionType: int8("0+"),
     }),
   }),
-});
+}));
 export type DeleteAclsResponse = Value<typeof DeleteAclsResponse>;

@@ -8,7 +8,7 @@
  */
 import { array, bool, encodableArray, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const DescribeConfigsRequest = message("DescribeConfigsRequest", "1-4", "4+", {
+export const DescribeConfigsRequest = message("DescribeConfigsRequest", "1-4", "4+", () => ({
   resources: array("0+").of({
     resourceType: int8("0+"),
     resourceName: string("0+"),
@@ -16,10 +16,10 @@ export const DescribeConfigsRequest = message("DescribeConfigsRequest", "1-4", "
   }),
   includeSynonyms: bool("1+"),
   includeDocumentation: bool("3+"),
-});
+}));
 export type DescribeConfigsRequest = Value<typeof DescribeConfigsRequest>;
 
-export const DescribeConfigsResponse = message("DescribeConfigsResponse", "1-4", "4+", {
+export const DescribeConfigsResponse = message("DescribeConfigsResponse", "1-4", "4+", () => ({
   throttleTimeMs: int32("0+"),
   results: array("0+").of({
     errorCode: int16("0+"),
@@ -41,5 +41,5 @@ export const DescribeConfigsResponse = message("DescribeConfigsResponse", "1-4",
       documentation: string("3+", { nullable: "0+", ignorable: true }),
     }),
   }),
-});
+}));
 export type DescribeConfigsResponse = Value<typeof DescribeConfigsResponse>;

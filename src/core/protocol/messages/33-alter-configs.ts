@@ -8,7 +8,7 @@
  */
 import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const AlterConfigsRequest = message("AlterConfigsRequest", "0-2", "2+", {
+export const AlterConfigsRequest = message("AlterConfigsRequest", "0-2", "2+", () => ({
   resources: array("0+").of({
     resourceType: int8("0+"),
     resourceName: string("0+"),
@@ -18,10 +18,10 @@ export const AlterConfigsRequest = message("AlterConfigsRequest", "0-2", "2+", {
     }),
   }),
   validateOnly: bool("0+"),
-});
+}));
 export type AlterConfigsRequest = Value<typeof AlterConfigsRequest>;
 
-export const AlterConfigsResponse = message("AlterConfigsResponse", "0-2", "2+", {
+export const AlterConfigsResponse = message("AlterConfigsResponse", "0-2", "2+", () => ({
   throttleTimeMs: int32("0+"),
   responses: array("0+").of({
     errorCode: int16("0+"),
@@ -29,5 +29,5 @@ export const AlterConfigsResponse = message("AlterConfigsResponse", "0-2", "2+",
     resourceType: int8("0+"),
     resourceName: string("0+"),
   }),
-});
+}));
 export type AlterConfigsResponse = Value<typeof AlterConfigsResponse>;

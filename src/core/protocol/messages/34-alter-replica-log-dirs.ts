@@ -9,7 +9,7 @@
  */
 import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const AlterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", "1-2", "2+", {
+export const AlterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", "1-2", "2+", () => ({
   dirs: array("0+").of({
     path: string("0+"),
     topics: array("0+").of({
@@ -21,10 +21,10 @@ export const AlterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", 
     name: string("2+"),
     partitions: array("2+").of("int32"),
   }),
-});
+}));
 export type AlterReplicaLogDirsRequest = Value<typeof AlterReplicaLogDirsRequest>;
 
-export const AlterReplicaLogDirsResponse = message("AlterReplicaLogDirsResponse", "1-2", "2+", {
+export const AlterReplicaLogDirsResponse = message("AlterReplicaLogDirsResponse", "1-2", "2+", () => ({
   throttleTimeMs: int32("0+"),
   results: array("0+").of({
     topicName: string("0+"),
@@ -33,5 +33,5 @@ export const AlterReplicaLogDirsResponse = message("AlterReplicaLogDirsResponse"
       errorCode: int16("0+"),
     }),
   }),
-});
+}));
 export type AlterReplicaLogDirsResponse = Value<typeof AlterReplicaLogDirsResponse>;

@@ -25,7 +25,7 @@ import {
   type Value,
 } from "../schema.ts";
 
-export const DescribeLogDirsRequest = message("DescribeLogDirsRequest", "1-5", "2+", {
+export const DescribeLogDirsRequest = message("DescribeLogDirsRequest", "1-5", "2+", () => ({
   topics: array("0+", { nullable: "0+" }).of({
     topic: string("0+"),
     partitions: array("0+").of("int32"),
@@ -40,10 +40,10 @@ export const DescribeLogDirsRequest = message("DescribeLogDirsRequest", "1-5", "
   includeForgotten: bool("2+", { tag: 10_020, ignorable: true }),
   /** Whether `health.setAside` has the retained copies of every kind. */
   includeCopies: bool("2+", { tag: 10_021, ignorable: true }),
-});
+}));
 export type DescribeLogDirsRequest = Value<typeof DescribeLogDirsRequest>;
 
-export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5", "2+", {
+export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5", "2+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("3+", { ignorable: true }),
   results: array("0+").of({
@@ -188,5 +188,5 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
     }),
   }),
   stopObstacles: array("2+", { nullable: "2+", default: null, tag: 10_001 }).of("string"),
-});
+}));
 export type DescribeLogDirsResponse = Value<typeof DescribeLogDirsResponse>;

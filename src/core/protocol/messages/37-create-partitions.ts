@@ -8,7 +8,7 @@
  */
 import { array, bool, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const CreatePartitionsRequest = message("CreatePartitionsRequest", "0-3", "2+", {
+export const CreatePartitionsRequest = message("CreatePartitionsRequest", "0-3", "2+", () => ({
   topics: array("0+").of({
     name: string("0+"),
     count: int32("0+"),
@@ -18,15 +18,15 @@ export const CreatePartitionsRequest = message("CreatePartitionsRequest", "0-3",
   }),
   timeoutMs: int32("0+"),
   validateOnly: bool("0+"),
-});
+}));
 export type CreatePartitionsRequest = Value<typeof CreatePartitionsRequest>;
 
-export const CreatePartitionsResponse = message("CreatePartitionsResponse", "0-3", "2+", {
+export const CreatePartitionsResponse = message("CreatePartitionsResponse", "0-3", "2+", () => ({
   throttleTimeMs: int32("0+"),
   results: array("0+").of({
     name: string("0+"),
     errorCode: int16("0+"),
     errorMessage: string("0+", { nullable: "0+", default: null }),
   }),
-});
+}));
 export type CreatePartitionsResponse = Value<typeof CreatePartitionsResponse>;

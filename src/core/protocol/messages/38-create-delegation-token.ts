@@ -8,7 +8,7 @@
  */
 import { array, bytes, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const CreateDelegationTokenRequest = message("CreateDelegationTokenRequest", "1-3", "2+", {
+export const CreateDelegationTokenRequest = message("CreateDelegationTokenRequest", "1-3", "2+", () => ({
   ownerPrincipalType: string("3+", { nullable: "3+" }),
   ownerPrincipalName: string("3+", { nullable: "3+" }),
   renewers: array("0+").of({
@@ -16,10 +16,10 @@ export const CreateDelegationTokenRequest = message("CreateDelegationTokenReques
     principalName: string("0+"),
   }),
   maxLifetimeMs: int64("0+"),
-});
+}));
 export type CreateDelegationTokenRequest = Value<typeof CreateDelegationTokenRequest>;
 
-export const CreateDelegationTokenResponse = message("CreateDelegationTokenResponse", "1-3", "2+", {
+export const CreateDelegationTokenResponse = message("CreateDelegationTokenResponse", "1-3", "2+", () => ({
   errorCode: int16("0+"),
   principalType: string("0+"),
   principalName: string("0+"),
@@ -31,5 +31,5 @@ export const CreateDelegationTokenResponse = message("CreateDelegationTokenRespo
   tokenId: string("0+"),
   hmac: bytes("0+"),
   throttleTimeMs: int32("0+"),
-});
+}));
 export type CreateDelegationTokenResponse = Value<typeof CreateDelegationTokenResponse>;

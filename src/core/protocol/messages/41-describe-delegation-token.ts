@@ -7,15 +7,15 @@
  */
 import { array, bytes, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const DescribeDelegationTokenRequest = message("DescribeDelegationTokenRequest", "1-3", "2+", {
+export const DescribeDelegationTokenRequest = message("DescribeDelegationTokenRequest", "1-3", "2+", () => ({
   owners: array("0+", { nullable: "0+" }).of({
     principalType: string("0+"),
     principalName: string("0+"),
   }),
-});
+}));
 export type DescribeDelegationTokenRequest = Value<typeof DescribeDelegationTokenRequest>;
 
-export const DescribeDelegationTokenResponse = message("DescribeDelegationTokenResponse", "1-3", "2+", {
+export const DescribeDelegationTokenResponse = message("DescribeDelegationTokenResponse", "1-3", "2+", () => ({
   errorCode: int16("0+"),
   tokens: array("0+").of({
     principalType: string("0+"),
@@ -33,5 +33,5 @@ export const DescribeDelegationTokenResponse = message("DescribeDelegationTokenR
     }),
   }),
   throttleTimeMs: int32("0+"),
-});
+}));
 export type DescribeDelegationTokenResponse = Value<typeof DescribeDelegationTokenResponse>;

@@ -8,17 +8,17 @@
  */
 import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const ElectLeadersRequest = message("ElectLeadersRequest", "0-2", "2+", {
+export const ElectLeadersRequest = message("ElectLeadersRequest", "0-2", "2+", () => ({
   electionType: int8("1+"),
   topicPartitions: array("0+", { nullable: "0+" }).of({
     topic: string("0+"),
     partitions: array("0+").of("int32"),
   }),
   timeoutMs: int32("0+", { default: 60000 }),
-});
+}));
 export type ElectLeadersRequest = Value<typeof ElectLeadersRequest>;
 
-export const ElectLeadersResponse = message("ElectLeadersResponse", "0-2", "2+", {
+export const ElectLeadersResponse = message("ElectLeadersResponse", "0-2", "2+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("1+"),
   replicaElectionResults: array("0+").of({
@@ -29,5 +29,5 @@ export const ElectLeadersResponse = message("ElectLeadersResponse", "0-2", "2+",
       errorMessage: string("0+", { nullable: "0+" }),
     }),
   }),
-});
+}));
 export type ElectLeadersResponse = Value<typeof ElectLeadersResponse>;

@@ -7,7 +7,7 @@
  */
 import { array, bool, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const IncrementalAlterConfigsRequest = message("IncrementalAlterConfigsRequest", "0-1", "1+", {
+export const IncrementalAlterConfigsRequest = message("IncrementalAlterConfigsRequest", "0-1", "1+", () => ({
   resources: array("0+").of({
     resourceType: int8("0+"),
     resourceName: string("0+"),
@@ -18,10 +18,10 @@ export const IncrementalAlterConfigsRequest = message("IncrementalAlterConfigsRe
     }),
   }),
   validateOnly: bool("0+"),
-});
+}));
 export type IncrementalAlterConfigsRequest = Value<typeof IncrementalAlterConfigsRequest>;
 
-export const IncrementalAlterConfigsResponse = message("IncrementalAlterConfigsResponse", "0-1", "1+", {
+export const IncrementalAlterConfigsResponse = message("IncrementalAlterConfigsResponse", "0-1", "1+", () => ({
   throttleTimeMs: int32("0+"),
   responses: array("0+").of({
     errorCode: int16("0+"),
@@ -29,5 +29,5 @@ export const IncrementalAlterConfigsResponse = message("IncrementalAlterConfigsR
     resourceType: int8("0+"),
     resourceName: string("0+"),
   }),
-});
+}));
 export type IncrementalAlterConfigsResponse = Value<typeof IncrementalAlterConfigsResponse>;

@@ -6,7 +6,7 @@
  */
 import { array, bool, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const AlterPartitionReassignmentsRequest = message("AlterPartitionReassignmentsRequest", "0-1", "0+", {
+export const AlterPartitionReassignmentsRequest = message("AlterPartitionReassignmentsRequest", "0-1", "0+", () => ({
   timeoutMs: int32("0+", { default: 60000 }),
   allowReplicationFactorChange: bool("1+", { default: true }),
   topics: array("0+").of({
@@ -16,10 +16,10 @@ export const AlterPartitionReassignmentsRequest = message("AlterPartitionReassig
       replicas: array("0+", { nullable: "0+", default: null }).of("int32"),
     }),
   }),
-});
+}));
 export type AlterPartitionReassignmentsRequest = Value<typeof AlterPartitionReassignmentsRequest>;
 
-export const AlterPartitionReassignmentsResponse = message("AlterPartitionReassignmentsResponse", "0-1", "0+", {
+export const AlterPartitionReassignmentsResponse = message("AlterPartitionReassignmentsResponse", "0-1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   allowReplicationFactorChange: bool("1+", { default: true, ignorable: true }),
   errorCode: int16("0+"),
@@ -32,5 +32,5 @@ export const AlterPartitionReassignmentsResponse = message("AlterPartitionReassi
       errorMessage: string("0+", { nullable: "0+" }),
     }),
   }),
-});
+}));
 export type AlterPartitionReassignmentsResponse = Value<typeof AlterPartitionReassignmentsResponse>;

@@ -1,7 +1,7 @@
 /** OffsetDelete (key 47): deletes a group's committed offsets. */
 import { array, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const OffsetDeleteRequest = message("OffsetDeleteRequest", "0", "none", {
+export const OffsetDeleteRequest = message("OffsetDeleteRequest", "0", "none", () => ({
   groupId: string("0+"),
   topics: array("0+").of({
     name: string("0+"),
@@ -9,10 +9,10 @@ export const OffsetDeleteRequest = message("OffsetDeleteRequest", "0", "none", {
       partitionIndex: int32("0+"),
     }),
   }),
-});
+}));
 export type OffsetDeleteRequest = Value<typeof OffsetDeleteRequest>;
 
-export const OffsetDeleteResponse = message("OffsetDeleteResponse", "0", "none", {
+export const OffsetDeleteResponse = message("OffsetDeleteResponse", "0", "none", () => ({
   errorCode: int16("0+"),
   throttleTimeMs: int32("0+", { ignorable: true }),
   topics: array("0+").of({
@@ -22,5 +22,5 @@ export const OffsetDeleteResponse = message("OffsetDeleteResponse", "0", "none",
       errorCode: int16("0+"),
     }),
   }),
-});
+}));
 export type OffsetDeleteResponse = Value<typeof OffsetDeleteResponse>;

@@ -6,17 +6,17 @@
  */
 import { array, bool, float64, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const DescribeClientQuotasRequest = message("DescribeClientQuotasRequest", "0-1", "1+", {
+export const DescribeClientQuotasRequest = message("DescribeClientQuotasRequest", "0-1", "1+", () => ({
   components: array("0+").of({
     entityType: string("0+"),
     matchType: int8("0+"),
     match: string("0+", { nullable: "0+" }),
   }),
   strict: bool("0+"),
-});
+}));
 export type DescribeClientQuotasRequest = Value<typeof DescribeClientQuotasRequest>;
 
-export const DescribeClientQuotasResponse = message("DescribeClientQuotasResponse", "0-1", "1+", {
+export const DescribeClientQuotasResponse = message("DescribeClientQuotasResponse", "0-1", "1+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+" }),
@@ -30,5 +30,5 @@ export const DescribeClientQuotasResponse = message("DescribeClientQuotasRespons
       value: float64("0+"),
     }),
   }),
-});
+}));
 export type DescribeClientQuotasResponse = Value<typeof DescribeClientQuotasResponse>;

@@ -6,7 +6,7 @@
  */
 import { array, bool, float64, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const AlterClientQuotasRequest = message("AlterClientQuotasRequest", "0-1", "1+", {
+export const AlterClientQuotasRequest = message("AlterClientQuotasRequest", "0-1", "1+", () => ({
   entries: array("0+").of({
     entity: array("0+").of({
       entityType: string("0+"),
@@ -19,10 +19,10 @@ export const AlterClientQuotasRequest = message("AlterClientQuotasRequest", "0-1
     }),
   }),
   validateOnly: bool("0+"),
-});
+}));
 export type AlterClientQuotasRequest = Value<typeof AlterClientQuotasRequest>;
 
-export const AlterClientQuotasResponse = message("AlterClientQuotasResponse", "0-1", "1+", {
+export const AlterClientQuotasResponse = message("AlterClientQuotasResponse", "0-1", "1+", () => ({
   throttleTimeMs: int32("0+"),
   entries: array("0+").of({
     errorCode: int16("0+"),
@@ -32,5 +32,5 @@ export const AlterClientQuotasResponse = message("AlterClientQuotasResponse", "0
       entityName: string("0+", { nullable: "0+" }),
     }),
   }),
-});
+}));
 export type AlterClientQuotasResponse = Value<typeof AlterClientQuotasResponse>;

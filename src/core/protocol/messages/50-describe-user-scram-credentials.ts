@@ -1,14 +1,14 @@
 /** DescribeUserScramCredentials (key 50): lists the users with SCRAM credentials. */
 import { array, int8, int16, int32, message, string, type Value } from "../schema.ts";
 
-export const DescribeUserScramCredentialsRequest = message("DescribeUserScramCredentialsRequest", "0", "0+", {
+export const DescribeUserScramCredentialsRequest = message("DescribeUserScramCredentialsRequest", "0", "0+", () => ({
   users: array("0+", { nullable: "0+" }).of({
     name: string("0+"),
   }),
-});
+}));
 export type DescribeUserScramCredentialsRequest = Value<typeof DescribeUserScramCredentialsRequest>;
 
-export const DescribeUserScramCredentialsResponse = message("DescribeUserScramCredentialsResponse", "0", "0+", {
+export const DescribeUserScramCredentialsResponse = message("DescribeUserScramCredentialsResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+" }),
@@ -21,5 +21,5 @@ export const DescribeUserScramCredentialsResponse = message("DescribeUserScramCr
       iterations: int32("0+"),
     }),
   }),
-});
+}));
 export type DescribeUserScramCredentialsResponse = Value<typeof DescribeUserScramCredentialsResponse>;

@@ -13,7 +13,7 @@
 import { array, bool, int16, int32, int64, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
 import { VOTER_VIEW } from "../voter-view-field.ts";
 
-export const VoteRequest = message("VoteRequest", "0-2", "0+", {
+export const VoteRequest = message("VoteRequest", "0-2", "0+", () => ({
   clusterId: string("0+", { nullable: "0+", default: null }),
   voterId: int32("1+", { default: -1, ignorable: true }),
   topics: array("0+").of({
@@ -31,10 +31,10 @@ export const VoteRequest = message("VoteRequest", "0-2", "0+", {
   }),
   knownDirectoryId: uuid("0+", { tag: 10_000 }),
   voterView: struct("0+", { nullable: "0+", default: null, ignorable: true, tag: 10_001 }).of(VOTER_VIEW),
-});
+}));
 export type VoteRequest = Value<typeof VoteRequest>;
 
-export const VoteResponse = message("VoteResponse", "0-2", "0+", {
+export const VoteResponse = message("VoteResponse", "0-2", "0+", () => ({
   errorCode: int16("0+"),
   topics: array("0+").of({
     topicName: string("0+"),
@@ -59,5 +59,5 @@ export const VoteResponse = message("VoteResponse", "0-2", "0+", {
   }),
   knownDirectoryId: uuid("0+", { tag: 10_001 }),
   voterView: struct("0+", { nullable: "0+", default: null, ignorable: true, tag: 10_002 }).of(VOTER_VIEW),
-});
+}));
 export type VoteResponse = Value<typeof VoteResponse>;

@@ -14,7 +14,7 @@ import { VOTER_VIEW } from "../voter-view-field.ts";
 
 const RELAYED_FRAME = { ticket: uuid("1+"), frame: bytes("1+") };
 
-export const BeginQuorumEpochRequest = message("BeginQuorumEpochRequest", "0-1", "1+", {
+export const BeginQuorumEpochRequest = message("BeginQuorumEpochRequest", "0-1", "1+", () => ({
   clusterId: string("0+", { nullable: "0+", default: null }),
   voterId: int32("1+", { default: -1, ignorable: true }),
   topics: array("0+").of({
@@ -34,11 +34,11 @@ export const BeginQuorumEpochRequest = message("BeginQuorumEpochRequest", "0-1",
   relayFor: int32("1+", { default: -1, tag: 10_000 }),
   relayed: struct("1+", { nullable: "1+", default: null, tag: 10_001 }).of(RELAYED_FRAME),
   voterView: struct("1+", { nullable: "1+", default: null, ignorable: true, tag: 10_002 }).of(VOTER_VIEW),
-});
+}));
 export type BeginQuorumEpochRequest = Value<typeof BeginQuorumEpochRequest>;
 export type RelayedFrame = NonNullable<BeginQuorumEpochRequest["relayed"]>;
 
-export const BeginQuorumEpochResponse = message("BeginQuorumEpochResponse", "0-1", "1+", {
+export const BeginQuorumEpochResponse = message("BeginQuorumEpochResponse", "0-1", "1+", () => ({
   errorCode: int16("0+"),
   topics: array("0+").of({
     topicName: string("0+"),
@@ -55,5 +55,5 @@ export const BeginQuorumEpochResponse = message("BeginQuorumEpochResponse", "0-1
     port: uint16("1+"),
   }),
   relayed: struct("1+", { nullable: "1+", default: null, tag: 10_001 }).of(RELAYED_FRAME),
-});
+}));
 export type BeginQuorumEpochResponse = Value<typeof BeginQuorumEpochResponse>;

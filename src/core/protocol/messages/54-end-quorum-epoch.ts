@@ -11,7 +11,7 @@
 import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
 import { VOTER_VIEW } from "../voter-view-field.ts";
 
-export const EndQuorumEpochRequest = message("EndQuorumEpochRequest", "0-1", "1+", {
+export const EndQuorumEpochRequest = message("EndQuorumEpochRequest", "0-1", "1+", () => ({
   clusterId: string("0+", { nullable: "0+", default: null }),
   topics: array("0+").of({
     topicName: string("0+"),
@@ -32,10 +32,10 @@ export const EndQuorumEpochRequest = message("EndQuorumEpochRequest", "0-1", "1+
     port: uint16("1+"),
   }),
   voterView: struct("1+", { nullable: "1+", default: null, ignorable: true, tag: 10_000 }).of(VOTER_VIEW),
-});
+}));
 export type EndQuorumEpochRequest = Value<typeof EndQuorumEpochRequest>;
 
-export const EndQuorumEpochResponse = message("EndQuorumEpochResponse", "0-1", "1+", {
+export const EndQuorumEpochResponse = message("EndQuorumEpochResponse", "0-1", "1+", () => ({
   errorCode: int16("0+"),
   topics: array("0+").of({
     topicName: string("0+"),
@@ -51,5 +51,5 @@ export const EndQuorumEpochResponse = message("EndQuorumEpochResponse", "0-1", "
     host: string("1+"),
     port: uint16("1+"),
   }),
-});
+}));
 export type EndQuorumEpochResponse = Value<typeof EndQuorumEpochResponse>;

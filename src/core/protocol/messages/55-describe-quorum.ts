@@ -7,14 +7,14 @@
  */
 import { array, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.ts";
 
-export const DescribeQuorumRequest = message("DescribeQuorumRequest", "0-2", "0+", {
+export const DescribeQuorumRequest = message("DescribeQuorumRequest", "0-2", "0+", () => ({
   topics: array("0+").of({
     topicName: string("0+"),
     partitions: array("0+").of({
       partitionIndex: int32("0+"),
     }),
   }),
-});
+}));
 export type DescribeQuorumRequest = Value<typeof DescribeQuorumRequest>;
 
 const replicaState = {
@@ -25,7 +25,7 @@ const replicaState = {
   lastCaughtUpTimestamp: int64("1+", { default: -1, ignorable: true }),
 };
 
-export const DescribeQuorumResponse = message("DescribeQuorumResponse", "0-2", "0+", {
+export const DescribeQuorumResponse = message("DescribeQuorumResponse", "0-2", "0+", () => ({
   errorCode: int16("0+"),
   errorMessage: string("2+", { nullable: "2+", ignorable: true }),
   topics: array("0+").of({
@@ -49,5 +49,5 @@ export const DescribeQuorumResponse = message("DescribeQuorumResponse", "0-2", "
       port: uint16("2+"),
     }),
   }),
-});
+}));
 export type DescribeQuorumResponse = Value<typeof DescribeQuorumResponse>;

@@ -9,7 +9,7 @@
  */
 import { array, int8, int16, int32, int64, message, uuid, type Value } from "../schema.ts";
 
-export const AlterPartitionRequest = message("AlterPartitionRequest", "2-3", "0+", {
+export const AlterPartitionRequest = message("AlterPartitionRequest", "2-3", "0+", () => ({
   brokerId: int32("0+"),
   brokerEpoch: int64("0+", { default: -1 }),
   topics: array("0+").of({
@@ -31,10 +31,10 @@ export const AlterPartitionRequest = message("AlterPartitionRequest", "2-3", "0+
     partitionIndex: int32("2+"),
     brokerId: int32("2+"),
   }),
-});
+}));
 export type AlterPartitionRequest = Value<typeof AlterPartitionRequest>;
 
-export const AlterPartitionResponse = message("AlterPartitionResponse", "2-3", "0+", {
+export const AlterPartitionResponse = message("AlterPartitionResponse", "2-3", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   topics: array("0+").of({
@@ -49,5 +49,5 @@ export const AlterPartitionResponse = message("AlterPartitionResponse", "2-3", "
       partitionEpoch: int32("0+"),
     }),
   }),
-});
+}));
 export type AlterPartitionResponse = Value<typeof AlterPartitionResponse>;

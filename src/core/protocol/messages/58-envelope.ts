@@ -5,7 +5,7 @@
  */
 import { bytes, int16, int32, int64, message, struct, uuid, type Value } from "../schema.ts";
 
-export const EnvelopeRequest = message("EnvelopeRequest", "0", "0+", {
+export const EnvelopeRequest = message("EnvelopeRequest", "0", "0+", () => ({
   requestData: bytes("0+"),
   requestPrincipal: bytes("0+", { nullable: "0+" }),
   clientHostAddress: bytes("0+"),
@@ -17,11 +17,11 @@ export const EnvelopeRequest = message("EnvelopeRequest", "0", "0+", {
   }),
   /** Replaces `requestData` if the controller may have received the request before. */
   repeatedData: bytes("0+", { nullable: "0+", default: null, tag: 10_001 }),
-});
+}));
 export type EnvelopeRequest = Value<typeof EnvelopeRequest>;
 
-export const EnvelopeResponse = message("EnvelopeResponse", "0", "0+", {
+export const EnvelopeResponse = message("EnvelopeResponse", "0", "0+", () => ({
   responseData: bytes("0+", { nullable: "0+", default: null }),
   errorCode: int16("0+"),
-});
+}));
 export type EnvelopeResponse = Value<typeof EnvelopeResponse>;

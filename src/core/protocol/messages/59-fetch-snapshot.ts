@@ -6,7 +6,7 @@
  */
 import { array, int16, int32, int64, message, records, string, struct, uint16, uuid, type Value } from "../schema.ts";
 
-export const FetchSnapshotRequest = message("FetchSnapshotRequest", "0-1", "0+", {
+export const FetchSnapshotRequest = message("FetchSnapshotRequest", "0-1", "0+", () => ({
   clusterId: string("0+", { nullable: "0+", default: null, tag: 0 }),
   replicaId: int32("0+", { default: -1 }),
   maxBytes: int32("0+", { default: 0x7fffffff }),
@@ -23,10 +23,10 @@ export const FetchSnapshotRequest = message("FetchSnapshotRequest", "0-1", "0+",
       replicaDirectoryId: uuid("1+", { tag: 0, ignorable: true }),
     }),
   }),
-});
+}));
 export type FetchSnapshotRequest = Value<typeof FetchSnapshotRequest>;
 
-export const FetchSnapshotResponse = message("FetchSnapshotResponse", "0-1", "0+", {
+export const FetchSnapshotResponse = message("FetchSnapshotResponse", "0-1", "0+", () => ({
   throttleTimeMs: int32("0+", { ignorable: true }),
   errorCode: int16("0+"),
   topics: array("0+").of({
@@ -52,5 +52,5 @@ export const FetchSnapshotResponse = message("FetchSnapshotResponse", "0-1", "0+
     host: string("1+"),
     port: uint16("1+"),
   }),
-});
+}));
 export type FetchSnapshotResponse = Value<typeof FetchSnapshotResponse>;

@@ -1,15 +1,15 @@
 /** DescribeProducers (key 61): returns the active producers of partitions. */
 import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const DescribeProducersRequest = message("DescribeProducersRequest", "0", "0+", {
+export const DescribeProducersRequest = message("DescribeProducersRequest", "0", "0+", () => ({
   topics: array("0+").of({
     name: string("0+"),
     partitionIndexes: array("0+").of("int32"),
   }),
-});
+}));
 export type DescribeProducersRequest = Value<typeof DescribeProducersRequest>;
 
-export const DescribeProducersResponse = message("DescribeProducersResponse", "0", "0+", {
+export const DescribeProducersResponse = message("DescribeProducersResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+"),
   topics: array("0+").of({
     name: string("0+"),
@@ -27,5 +27,5 @@ export const DescribeProducersResponse = message("DescribeProducersResponse", "0
       }),
     }),
   }),
-});
+}));
 export type DescribeProducersResponse = Value<typeof DescribeProducersResponse>;

@@ -9,7 +9,7 @@
  */
 import { array, bool, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.ts";
 
-export const BrokerRegistrationRequest = message("BrokerRegistrationRequest", "0-4", "0+", {
+export const BrokerRegistrationRequest = message("BrokerRegistrationRequest", "0-4", "0+", () => ({
   brokerId: int32("0+"),
   clusterId: string("0+"),
   incarnationId: uuid("0+"),
@@ -28,12 +28,12 @@ export const BrokerRegistrationRequest = message("BrokerRegistrationRequest", "0
   isMigratingZkBroker: bool("1+"),
   logDirs: array("2+", { ignorable: true }).of("uuid"),
   previousBrokerEpoch: int64("3+", { default: -1, ignorable: true }),
-});
+}));
 export type BrokerRegistrationRequest = Value<typeof BrokerRegistrationRequest>;
 
-export const BrokerRegistrationResponse = message("BrokerRegistrationResponse", "0-4", "0+", {
+export const BrokerRegistrationResponse = message("BrokerRegistrationResponse", "0-4", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   brokerEpoch: int64("0+", { default: -1 }),
-});
+}));
 export type BrokerRegistrationResponse = Value<typeof BrokerRegistrationResponse>;

@@ -36,7 +36,7 @@ const RETENTION_DEFAULTS = {
 
 const STATE_BYTES = { heap: int64("0+"), aborted: int64("0+") };
 
-export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "0+", {
+export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "0+", () => ({
   brokerId: int32("0+"),
   brokerEpoch: int64("0+", { default: -1 }),
   currentMetadataOffset: int64("0+"),
@@ -66,12 +66,12 @@ export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "
     largest: array("0+").of({ topicId: uuid("0+"), partition: int32("0+"), ...STATE_BYTES }),
     mean: struct("0+").of(STATE_BYTES),
   }),
-});
+}));
 export type BrokerHeartbeatRequest = Value<typeof BrokerHeartbeatRequest>;
 export type RoomReport = NonNullable<BrokerHeartbeatRequest["room"]>;
 export type RetentionDefaults = NonNullable<BrokerHeartbeatRequest["retentionDefaults"]>;
 
-export const BrokerHeartbeatResponse = message("BrokerHeartbeatResponse", "0-2", "0+", {
+export const BrokerHeartbeatResponse = message("BrokerHeartbeatResponse", "0-2", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   isCaughtUp: bool("0+"),
@@ -86,6 +86,6 @@ export const BrokerHeartbeatResponse = message("BrokerHeartbeatResponse", "0-2",
   }),
   committedOffset: int64("0+", { default: -1, tag: 10_002 }),
   quorumTimeMs: int64("0+", { default: -1, tag: 10_003 }),
-});
+}));
 export type BrokerHeartbeatResponse = Value<typeof BrokerHeartbeatResponse>;
 export type Witness = NonNullable<BrokerHeartbeatResponse["witnesses"]>[number];

@@ -7,15 +7,15 @@
  */
 import { array, encodableArray, int16, int32, int64, message, string, type Value } from "../schema.ts";
 
-export const ListTransactionsRequest = message("ListTransactionsRequest", "0-2", "0+", {
+export const ListTransactionsRequest = message("ListTransactionsRequest", "0-2", "0+", () => ({
   stateFilters: array("0+").of("string"),
   producerIdFilters: array("0+").of("int64"),
   durationFilter: int64("1+", { default: -1 }),
   transactionalIdPattern: string("2+", { nullable: "2+", default: null }),
-});
+}));
 export type ListTransactionsRequest = Value<typeof ListTransactionsRequest>;
 
-export const ListTransactionsResponse = message("ListTransactionsResponse", "0-2", "0+", {
+export const ListTransactionsResponse = message("ListTransactionsResponse", "0-2", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   unknownStateFilters: array("0+").of("string"),
@@ -24,5 +24,5 @@ export const ListTransactionsResponse = message("ListTransactionsResponse", "0-2
     producerId: int64("0+"),
     transactionState: string("0+"),
   }),
-});
+}));
 export type ListTransactionsResponse = Value<typeof ListTransactionsResponse>;

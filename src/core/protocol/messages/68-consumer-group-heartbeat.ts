@@ -7,7 +7,7 @@
  */
 import { array, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
-export const ConsumerGroupHeartbeatRequest = message("ConsumerGroupHeartbeatRequest", "0-1", "0+", {
+export const ConsumerGroupHeartbeatRequest = message("ConsumerGroupHeartbeatRequest", "0-1", "0+", () => ({
   groupId: string("0+"),
   memberId: string("0+"),
   memberEpoch: int32("0+"),
@@ -21,7 +21,7 @@ export const ConsumerGroupHeartbeatRequest = message("ConsumerGroupHeartbeatRequ
     topicId: uuid("0+"),
     partitions: array("0+").of("int32"),
   }),
-});
+}));
 export type ConsumerGroupHeartbeatRequest = Value<typeof ConsumerGroupHeartbeatRequest>;
 
 const topicPartitions = {
@@ -29,7 +29,7 @@ const topicPartitions = {
   partitions: array("0+").of("int32"),
 };
 
-export const ConsumerGroupHeartbeatResponse = message("ConsumerGroupHeartbeatResponse", "0-1", "0+", {
+export const ConsumerGroupHeartbeatResponse = message("ConsumerGroupHeartbeatResponse", "0-1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+", default: null }),
@@ -39,5 +39,5 @@ export const ConsumerGroupHeartbeatResponse = message("ConsumerGroupHeartbeatRes
   assignment: struct("0+", { nullable: "0+", default: null }).of({
     topicPartitions: array("0+").of(topicPartitions),
   }),
-});
+}));
 export type ConsumerGroupHeartbeatResponse = Value<typeof ConsumerGroupHeartbeatResponse>;

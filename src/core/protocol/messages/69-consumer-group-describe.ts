@@ -19,10 +19,10 @@ import {
   type Value,
 } from "../schema.ts";
 
-export const ConsumerGroupDescribeRequest = message("ConsumerGroupDescribeRequest", "0-1", "0+", {
+export const ConsumerGroupDescribeRequest = message("ConsumerGroupDescribeRequest", "0-1", "0+", () => ({
   groupIds: array("0+").of("string"),
   includeAuthorizedOperations: bool("0+"),
-});
+}));
 export type ConsumerGroupDescribeRequest = Value<typeof ConsumerGroupDescribeRequest>;
 
 const topicPartitions = {
@@ -35,7 +35,7 @@ const assignment = {
   topicPartitions: array("0+").of(topicPartitions),
 };
 
-export const ConsumerGroupDescribeResponse = message("ConsumerGroupDescribeResponse", "0-1", "0+", {
+export const ConsumerGroupDescribeResponse = message("ConsumerGroupDescribeResponse", "0-1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   groups: encodableArray("0+").of({
     errorCode: int16("0+"),
@@ -60,5 +60,5 @@ export const ConsumerGroupDescribeResponse = message("ConsumerGroupDescribeRespo
     }),
     authorizedOperations: int32("0+", { default: -2147483648 }),
   }),
-});
+}));
 export type ConsumerGroupDescribeResponse = Value<typeof ConsumerGroupDescribeResponse>;

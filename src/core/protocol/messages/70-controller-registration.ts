@@ -4,7 +4,7 @@
  */
 import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.ts";
 
-export const ControllerRegistrationRequest = message("ControllerRegistrationRequest", "0", "0+", {
+export const ControllerRegistrationRequest = message("ControllerRegistrationRequest", "0", "0+", () => ({
   controllerId: int32("0+"),
   incarnationId: uuid("0+"),
   zkMigrationReady: bool("0+"),
@@ -19,12 +19,12 @@ export const ControllerRegistrationRequest = message("ControllerRegistrationRequ
     minSupportedVersion: int16("0+"),
     maxSupportedVersion: int16("0+"),
   }),
-});
+}));
 export type ControllerRegistrationRequest = Value<typeof ControllerRegistrationRequest>;
 
-export const ControllerRegistrationResponse = message("ControllerRegistrationResponse", "0", "0+", {
+export const ControllerRegistrationResponse = message("ControllerRegistrationResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+" }),
-});
+}));
 export type ControllerRegistrationResponse = Value<typeof ControllerRegistrationResponse>;

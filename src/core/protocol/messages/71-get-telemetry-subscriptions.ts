@@ -4,12 +4,12 @@
  */
 import { array, bool, int16, int32, message, uuid, type Value } from "../schema.ts";
 
-export const GetTelemetrySubscriptionsRequest = message("GetTelemetrySubscriptionsRequest", "0", "0+", {
+export const GetTelemetrySubscriptionsRequest = message("GetTelemetrySubscriptionsRequest", "0", "0+", () => ({
   clientInstanceId: uuid("0+"),
-});
+}));
 export type GetTelemetrySubscriptionsRequest = Value<typeof GetTelemetrySubscriptionsRequest>;
 
-export const GetTelemetrySubscriptionsResponse = message("GetTelemetrySubscriptionsResponse", "0", "0+", {
+export const GetTelemetrySubscriptionsResponse = message("GetTelemetrySubscriptionsResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   clientInstanceId: uuid("0+"),
@@ -19,5 +19,5 @@ export const GetTelemetrySubscriptionsResponse = message("GetTelemetrySubscripti
   telemetryMaxBytes: int32("0+"),
   deltaTemporality: bool("0+"),
   requestedMetrics: array("0+").of("string"),
-});
+}));
 export type GetTelemetrySubscriptionsResponse = Value<typeof GetTelemetrySubscriptionsResponse>;

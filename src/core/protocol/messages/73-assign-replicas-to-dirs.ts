@@ -4,7 +4,7 @@
  */
 import { array, int16, int32, int64, message, uuid, type Value } from "../schema.ts";
 
-export const AssignReplicasToDirsRequest = message("AssignReplicasToDirsRequest", "0", "0+", {
+export const AssignReplicasToDirsRequest = message("AssignReplicasToDirsRequest", "0", "0+", () => ({
   brokerId: int32("0+"),
   brokerEpoch: int64("0+", { default: -1 }),
   directories: array("0+").of({
@@ -16,10 +16,10 @@ export const AssignReplicasToDirsRequest = message("AssignReplicasToDirsRequest"
       }),
     }),
   }),
-});
+}));
 export type AssignReplicasToDirsRequest = Value<typeof AssignReplicasToDirsRequest>;
 
-export const AssignReplicasToDirsResponse = message("AssignReplicasToDirsResponse", "0", "0+", {
+export const AssignReplicasToDirsResponse = message("AssignReplicasToDirsResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   directories: array("0+").of({
@@ -32,5 +32,5 @@ export const AssignReplicasToDirsResponse = message("AssignReplicasToDirsRespons
       }),
     }),
   }),
-});
+}));
 export type AssignReplicasToDirsResponse = Value<typeof AssignReplicasToDirsResponse>;

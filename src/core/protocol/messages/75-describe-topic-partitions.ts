@@ -4,7 +4,7 @@
  */
 import { array, bool, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
-export const DescribeTopicPartitionsRequest = message("DescribeTopicPartitionsRequest", "0", "0+", {
+export const DescribeTopicPartitionsRequest = message("DescribeTopicPartitionsRequest", "0", "0+", () => ({
   topics: array("0+").of({
     name: string("0+"),
   }),
@@ -13,10 +13,10 @@ export const DescribeTopicPartitionsRequest = message("DescribeTopicPartitionsRe
     topicName: string("0+"),
     partitionIndex: int32("0+"),
   }),
-});
+}));
 export type DescribeTopicPartitionsRequest = Value<typeof DescribeTopicPartitionsRequest>;
 
-export const DescribeTopicPartitionsResponse = message("DescribeTopicPartitionsResponse", "0", "0+", {
+export const DescribeTopicPartitionsResponse = message("DescribeTopicPartitionsResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+", { ignorable: true }),
   topics: array("0+").of({
     errorCode: int16("0+"),
@@ -40,5 +40,5 @@ export const DescribeTopicPartitionsResponse = message("DescribeTopicPartitionsR
     topicName: string("0+"),
     partitionIndex: int32("0+"),
   }),
-});
+}));
 export type DescribeTopicPartitionsResponse = Value<typeof DescribeTopicPartitionsResponse>;

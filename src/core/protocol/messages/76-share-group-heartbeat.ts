@@ -4,13 +4,13 @@
  */
 import { array, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
-export const ShareGroupHeartbeatRequest = message("ShareGroupHeartbeatRequest", "1", "0+", {
+export const ShareGroupHeartbeatRequest = message("ShareGroupHeartbeatRequest", "1", "0+", () => ({
   groupId: string("0+"),
   memberId: string("0+"),
   memberEpoch: int32("0+"),
   rackId: string("0+", { nullable: "0+", default: null }),
   subscribedTopicNames: array("0+", { nullable: "0+", default: null }).of("string"),
-});
+}));
 export type ShareGroupHeartbeatRequest = Value<typeof ShareGroupHeartbeatRequest>;
 
 const topicPartitions = {
@@ -18,7 +18,7 @@ const topicPartitions = {
   partitions: array("0+").of("int32"),
 };
 
-export const ShareGroupHeartbeatResponse = message("ShareGroupHeartbeatResponse", "1", "0+", {
+export const ShareGroupHeartbeatResponse = message("ShareGroupHeartbeatResponse", "1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+", default: null }),
@@ -28,5 +28,5 @@ export const ShareGroupHeartbeatResponse = message("ShareGroupHeartbeatResponse"
   assignment: struct("0+", { nullable: "0+", default: null }).of({
     topicPartitions: array("0+").of(topicPartitions),
   }),
-});
+}));
 export type ShareGroupHeartbeatResponse = Value<typeof ShareGroupHeartbeatResponse>;

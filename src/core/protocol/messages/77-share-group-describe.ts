@@ -1,10 +1,10 @@
 /** ShareGroupDescribe (key 77): returns the state and members of share groups. */
 import { array, bool, int16, int32, message, string, struct, uuid, type Value } from "../schema.ts";
 
-export const ShareGroupDescribeRequest = message("ShareGroupDescribeRequest", "1", "0+", {
+export const ShareGroupDescribeRequest = message("ShareGroupDescribeRequest", "1", "0+", () => ({
   groupIds: array("0+").of("string"),
   includeAuthorizedOperations: bool("0+"),
-});
+}));
 export type ShareGroupDescribeRequest = Value<typeof ShareGroupDescribeRequest>;
 
 const topicPartitions = {
@@ -17,7 +17,7 @@ const assignment = {
   topicPartitions: array("0+").of(topicPartitions),
 };
 
-export const ShareGroupDescribeResponse = message("ShareGroupDescribeResponse", "1", "0+", {
+export const ShareGroupDescribeResponse = message("ShareGroupDescribeResponse", "1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   groups: array("0+").of({
     errorCode: int16("0+"),
@@ -38,5 +38,5 @@ export const ShareGroupDescribeResponse = message("ShareGroupDescribeResponse", 
     }),
     authorizedOperations: int32("0+", { default: -2147483648 }),
   }),
-});
+}));
 export type ShareGroupDescribeResponse = Value<typeof ShareGroupDescribeResponse>;

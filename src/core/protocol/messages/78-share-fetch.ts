@@ -20,7 +20,7 @@ import {
   type Value,
 } from "../schema.ts";
 
-export const ShareFetchRequest = message("ShareFetchRequest", "1-2", "0+", {
+export const ShareFetchRequest = message("ShareFetchRequest", "1-2", "0+", () => ({
   groupId: string("0+", { nullable: "0+", default: null }),
   memberId: string("0+", { nullable: "0+" }),
   shareSessionEpoch: int32("0+"),
@@ -47,10 +47,10 @@ export const ShareFetchRequest = message("ShareFetchRequest", "1-2", "0+", {
     topicId: uuid("0+"),
     partitions: array("0+").of("int32"),
   }),
-});
+}));
 export type ShareFetchRequest = Value<typeof ShareFetchRequest>;
 
-export const ShareFetchResponse = message("ShareFetchResponse", "1-2", "0+", {
+export const ShareFetchResponse = message("ShareFetchResponse", "1-2", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+", default: null }),
@@ -81,5 +81,5 @@ export const ShareFetchResponse = message("ShareFetchResponse", "1-2", "0+", {
     port: int32("0+"),
     rack: string("0+", { nullable: "0+", default: null }),
   }),
-});
+}));
 export type ShareFetchResponse = Value<typeof ShareFetchResponse>;

@@ -6,7 +6,7 @@
  */
 import { array, bool, int16, int32, int64, message, string, struct, uuid, type Value } from "../schema.ts";
 
-export const ShareAcknowledgeRequest = message("ShareAcknowledgeRequest", "1-2", "0+", {
+export const ShareAcknowledgeRequest = message("ShareAcknowledgeRequest", "1-2", "0+", () => ({
   groupId: string("0+", { nullable: "0+", default: null }),
   memberId: string("0+", { nullable: "0+" }),
   shareSessionEpoch: int32("0+"),
@@ -22,10 +22,10 @@ export const ShareAcknowledgeRequest = message("ShareAcknowledgeRequest", "1-2",
       }),
     }),
   }),
-});
+}));
 export type ShareAcknowledgeRequest = Value<typeof ShareAcknowledgeRequest>;
 
-export const ShareAcknowledgeResponse = message("ShareAcknowledgeResponse", "1-2", "0+", {
+export const ShareAcknowledgeResponse = message("ShareAcknowledgeResponse", "1-2", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+", default: null }),
@@ -48,5 +48,5 @@ export const ShareAcknowledgeResponse = message("ShareAcknowledgeResponse", "1-2
     port: int32("0+"),
     rack: string("0+", { nullable: "0+", default: null }),
   }),
-});
+}));
 export type ShareAcknowledgeResponse = Value<typeof ShareAcknowledgeResponse>;

@@ -4,7 +4,7 @@
  */
 import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.ts";
 
-export const UpdateRaftVoterRequest = message("UpdateRaftVoterRequest", "0", "0+", {
+export const UpdateRaftVoterRequest = message("UpdateRaftVoterRequest", "0", "0+", () => ({
   clusterId: string("0+", { nullable: "0+" }),
   currentLeaderEpoch: int32("0+"),
   voterId: int32("0+"),
@@ -18,10 +18,10 @@ export const UpdateRaftVoterRequest = message("UpdateRaftVoterRequest", "0", "0+
     minSupportedVersion: int16("0+"),
     maxSupportedVersion: int16("0+"),
   }),
-});
+}));
 export type UpdateRaftVoterRequest = Value<typeof UpdateRaftVoterRequest>;
 
-export const UpdateRaftVoterResponse = message("UpdateRaftVoterResponse", "0", "0+", {
+export const UpdateRaftVoterResponse = message("UpdateRaftVoterResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   currentLeader: struct("0+", { tag: 0 }).of({
@@ -30,5 +30,5 @@ export const UpdateRaftVoterResponse = message("UpdateRaftVoterResponse", "0", "
     host: string("0+"),
     port: int32("0+"),
   }),
-});
+}));
 export type UpdateRaftVoterResponse = Value<typeof UpdateRaftVoterResponse>;

@@ -1,7 +1,7 @@
 /** ReadShareGroupState (key 84): reads the state of share partitions. */
 import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const ReadShareGroupStateRequest = message("ReadShareGroupStateRequest", "0", "0+", {
+export const ReadShareGroupStateRequest = message("ReadShareGroupStateRequest", "0", "0+", () => ({
   groupId: string("0+"),
   topics: array("0+").of({
     topicId: uuid("0+"),
@@ -10,10 +10,10 @@ export const ReadShareGroupStateRequest = message("ReadShareGroupStateRequest", 
       leaderEpoch: int32("0+"),
     }),
   }),
-});
+}));
 export type ReadShareGroupStateRequest = Value<typeof ReadShareGroupStateRequest>;
 
-export const ReadShareGroupStateResponse = message("ReadShareGroupStateResponse", "0", "0+", {
+export const ReadShareGroupStateResponse = message("ReadShareGroupStateResponse", "0", "0+", () => ({
   results: array("0+").of({
     topicId: uuid("0+"),
     partitions: array("0+").of({
@@ -30,5 +30,5 @@ export const ReadShareGroupStateResponse = message("ReadShareGroupStateResponse"
       }),
     }),
   }),
-});
+}));
 export type ReadShareGroupStateResponse = Value<typeof ReadShareGroupStateResponse>;

@@ -6,7 +6,7 @@
  */
 import { array, int8, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const WriteShareGroupStateRequest = message("WriteShareGroupStateRequest", "0-1", "0+", {
+export const WriteShareGroupStateRequest = message("WriteShareGroupStateRequest", "0-1", "0+", () => ({
   groupId: string("0+"),
   topics: array("0+").of({
     topicId: uuid("0+"),
@@ -24,10 +24,10 @@ export const WriteShareGroupStateRequest = message("WriteShareGroupStateRequest"
       }),
     }),
   }),
-});
+}));
 export type WriteShareGroupStateRequest = Value<typeof WriteShareGroupStateRequest>;
 
-export const WriteShareGroupStateResponse = message("WriteShareGroupStateResponse", "0-1", "0+", {
+export const WriteShareGroupStateResponse = message("WriteShareGroupStateResponse", "0-1", "0+", () => ({
   results: array("0+").of({
     topicId: uuid("0+"),
     partitions: array("0+").of({
@@ -36,5 +36,5 @@ export const WriteShareGroupStateResponse = message("WriteShareGroupStateRespons
       errorMessage: string("0+", { nullable: "0+", default: null }),
     }),
   }),
-});
+}));
 export type WriteShareGroupStateResponse = Value<typeof WriteShareGroupStateResponse>;

@@ -7,7 +7,7 @@
  */
 import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const ReadShareGroupStateSummaryRequest = message("ReadShareGroupStateSummaryRequest", "0-1", "0+", {
+export const ReadShareGroupStateSummaryRequest = message("ReadShareGroupStateSummaryRequest", "0-1", "0+", () => ({
   groupId: string("0+"),
   topics: array("0+").of({
     topicId: uuid("0+"),
@@ -16,10 +16,10 @@ export const ReadShareGroupStateSummaryRequest = message("ReadShareGroupStateSum
       leaderEpoch: int32("0+"),
     }),
   }),
-});
+}));
 export type ReadShareGroupStateSummaryRequest = Value<typeof ReadShareGroupStateSummaryRequest>;
 
-export const ReadShareGroupStateSummaryResponse = message("ReadShareGroupStateSummaryResponse", "0-1", "0+", {
+export const ReadShareGroupStateSummaryResponse = message("ReadShareGroupStateSummaryResponse", "0-1", "0+", () => ({
   results: array("0+").of({
     topicId: uuid("0+"),
     partitions: array("0+").of({
@@ -32,5 +32,5 @@ export const ReadShareGroupStateSummaryResponse = message("ReadShareGroupStateSu
       deliveryCompleteCount: int32("1+", { default: -1, ignorable: true }),
     }),
   }),
-});
+}));
 export type ReadShareGroupStateSummaryResponse = Value<typeof ReadShareGroupStateSummaryResponse>;

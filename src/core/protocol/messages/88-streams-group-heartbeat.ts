@@ -36,7 +36,7 @@ const taskOffset = {
   offset: int64("0+"),
 };
 
-export const StreamsGroupHeartbeatRequest = message("StreamsGroupHeartbeatRequest", "0-1", "0+", {
+export const StreamsGroupHeartbeatRequest = message("StreamsGroupHeartbeatRequest", "0-1", "0+", () => ({
   groupId: string("0+"),
   memberId: string("0+"),
   memberEpoch: int32("0+"),
@@ -69,7 +69,7 @@ export const StreamsGroupHeartbeatRequest = message("StreamsGroupHeartbeatReques
   taskOffsets: array("0+", { nullable: "0+", default: null }).of(taskOffset),
   taskEndOffsets: array("0+", { nullable: "0+", default: null }).of(taskOffset),
   shutdownApplication: bool("0+"),
-});
+}));
 export type StreamsGroupHeartbeatRequest = Value<typeof StreamsGroupHeartbeatRequest>;
 
 const status = {
@@ -82,7 +82,7 @@ const topicPartition = {
   partitions: array("0+").of("int32"),
 };
 
-export const StreamsGroupHeartbeatResponse = message("StreamsGroupHeartbeatResponse", "0-1", "0+", {
+export const StreamsGroupHeartbeatResponse = message("StreamsGroupHeartbeatResponse", "0-1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+", default: null }),
@@ -104,5 +104,5 @@ export const StreamsGroupHeartbeatResponse = message("StreamsGroupHeartbeatRespo
     activePartitions: array("0+").of(topicPartition),
     standbyPartitions: array("0+").of(topicPartition),
   }),
-});
+}));
 export type StreamsGroupHeartbeatResponse = Value<typeof StreamsGroupHeartbeatResponse>;

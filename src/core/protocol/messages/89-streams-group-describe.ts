@@ -7,11 +7,11 @@
 import { array, bool, int8, int16, int32, int64, message, string, struct, uint16, type Value } from "../schema.ts";
 import { topologyDescription } from "./93-streams-group-topology-description-update.ts";
 
-export const StreamsGroupDescribeRequest = message("StreamsGroupDescribeRequest", "0-1", "0+", {
+export const StreamsGroupDescribeRequest = message("StreamsGroupDescribeRequest", "0-1", "0+", () => ({
   groupIds: array("0+").of("string"),
   includeAuthorizedOperations: bool("0+"),
   includeTopologyDescription: bool("1+"),
-});
+}));
 export type StreamsGroupDescribeRequest = Value<typeof StreamsGroupDescribeRequest>;
 
 const keyValue = {
@@ -48,7 +48,7 @@ const assignment = {
   warmupTasks: array("0+").of(taskIds),
 };
 
-export const StreamsGroupDescribeResponse = message("StreamsGroupDescribeResponse", "0-1", "0+", {
+export const StreamsGroupDescribeResponse = message("StreamsGroupDescribeResponse", "0-1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   groups: array("0+").of({
     errorCode: int16("0+"),
@@ -90,5 +90,5 @@ export const StreamsGroupDescribeResponse = message("StreamsGroupDescribeRespons
     topologyDescriptionStatus: int8("1+"),
     assignorName: string("1+", { nullable: "1+", default: null, ignorable: true }),
   }),
-});
+}));
 export type StreamsGroupDescribeResponse = Value<typeof StreamsGroupDescribeResponse>;

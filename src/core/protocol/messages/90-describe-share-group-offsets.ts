@@ -9,7 +9,7 @@
  */
 import { array, bool, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const DescribeShareGroupOffsetsRequest = message("DescribeShareGroupOffsetsRequest", "0-1", "0+", {
+export const DescribeShareGroupOffsetsRequest = message("DescribeShareGroupOffsetsRequest", "0-1", "0+", () => ({
   groups: array("0+").of({
     groupId: string("0+"),
     topics: array("0+", { nullable: "0+" }).of({
@@ -18,10 +18,10 @@ export const DescribeShareGroupOffsetsRequest = message("DescribeShareGroupOffse
     }),
   }),
   includeInFlight: bool("0+", { tag: 10_000, ignorable: true }),
-});
+}));
 export type DescribeShareGroupOffsetsRequest = Value<typeof DescribeShareGroupOffsetsRequest>;
 
-export const DescribeShareGroupOffsetsResponse = message("DescribeShareGroupOffsetsResponse", "0-1", "0+", {
+export const DescribeShareGroupOffsetsResponse = message("DescribeShareGroupOffsetsResponse", "0-1", "0+", () => ({
   throttleTimeMs: int32("0+"),
   groups: array("0+").of({
     groupId: string("0+"),
@@ -48,5 +48,5 @@ export const DescribeShareGroupOffsetsResponse = message("DescribeShareGroupOffs
     errorCode: int16("0+"),
     errorMessage: string("0+", { nullable: "0+", default: null }),
   }),
-});
+}));
 export type DescribeShareGroupOffsetsResponse = Value<typeof DescribeShareGroupOffsetsResponse>;

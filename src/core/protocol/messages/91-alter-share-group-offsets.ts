@@ -1,7 +1,7 @@
 /** AlterShareGroupOffsets (key 91): changes a share group's start offsets. */
 import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.ts";
 
-export const AlterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequest", "0", "0+", {
+export const AlterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequest", "0", "0+", () => ({
   groupId: string("0+"),
   topics: array("0+").of({
     topicName: string("0+"),
@@ -10,10 +10,10 @@ export const AlterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequ
       startOffset: int64("0+"),
     }),
   }),
-});
+}));
 export type AlterShareGroupOffsetsRequest = Value<typeof AlterShareGroupOffsetsRequest>;
 
-export const AlterShareGroupOffsetsResponse = message("AlterShareGroupOffsetsResponse", "0", "0+", {
+export const AlterShareGroupOffsetsResponse = message("AlterShareGroupOffsetsResponse", "0", "0+", () => ({
   throttleTimeMs: int32("0+"),
   errorCode: int16("0+"),
   errorMessage: string("0+", { nullable: "0+", default: null }),
@@ -26,5 +26,5 @@ export const AlterShareGroupOffsetsResponse = message("AlterShareGroupOffsetsRes
       errorMessage: string("0+", { nullable: "0+", default: null }),
     }),
   }),
-});
+}));
 export type AlterShareGroupOffsetsResponse = Value<typeof AlterShareGroupOffsetsResponse>;

@@ -24,12 +24,12 @@ export const StreamsGroupTopologyDescriptionUpdateRequest = message(
   "StreamsGroupTopologyDescriptionUpdateRequest",
   "0",
   "0+",
-  {
+  () => ({
     groupId: string("0+"),
     memberId: string("0+"),
     topologyEpoch: int32("0+"),
     topologyDescription: struct("0+").of(topologyDescription("0+")),
-  },
+  }),
 );
 export type StreamsGroupTopologyDescriptionUpdateRequest = Value<typeof StreamsGroupTopologyDescriptionUpdateRequest>;
 
@@ -37,10 +37,10 @@ export const StreamsGroupTopologyDescriptionUpdateResponse = message(
   "StreamsGroupTopologyDescriptionUpdateResponse",
   "0",
   "0+",
-  {
+  () => ({
     throttleTimeMs: int32("0+"),
     errorCode: int16("0+"),
     errorMessage: string("0+", { nullable: "0+", default: null }),
-  },
+  }),
 );
 export type StreamsGroupTopologyDescriptionUpdateResponse = Value<typeof StreamsGroupTopologyDescriptionUpdateResponse>;

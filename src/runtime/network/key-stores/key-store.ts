@@ -1,3 +1,7 @@
+// This folder parses JKS and PKCS#12 itself, and gives Node's TLS only a key, a chain and the trusted certificates. Node
+// cannot read JKS or a trust store, rejects the RC2 of older PKCS#12 files, and trusts every authority in a key store.
+// The libraries for these formats handle only RSA, or lack the synchronous API that replacing a store in a request needs.
+
 import type { KeyObject, X509Certificate } from "node:crypto";
 
 /** The contents of a JKS, PKCS#12 or PEM file. */
