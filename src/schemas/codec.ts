@@ -22,7 +22,10 @@ export interface FormatCodec {
    * lenient, so that such a value can still be inspected.
    */
   validate(bytes: Uint8Array): void;
-  /** Returns whether `validate` surely ends within tens of ms for any bytes of this size. Default: false. */
+  /**
+   * Returns whether `validate` surely ends, or calls `requireTimeLimit`, within tens of ms for any bytes of this size.
+   * Default: false.
+   */
   isQuick?(size: number): boolean;
   /** Decodes only the times, decimals and UUIDs, as text. Absent if the schema has no logical types. */
   readonly logicalValues?: ((bytes: Uint8Array) => ShownValue) | undefined;

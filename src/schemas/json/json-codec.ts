@@ -2,22 +2,23 @@ import type { FormatCodec } from "../codec.ts";
 import { JsonInput } from "../json-input.ts";
 import { quoteLongNumbers } from "../json-text.ts";
 import { DecodingError, type ShownValue, toShownText } from "../shown-value.ts";
+import { requireTimeLimit } from "../time-limit.ts";
 import type { Reference } from "../typed-value.ts";
 import { parseNodes, type Subschema } from "./json-nodes.ts";
 import { jsonOutline } from "./json-outline.ts";
 import { JsonValidator } from "./json-validator.ts";
+
+/** Size up to which parsing is quick. The validator counts its own steps. */
+const QUICK_BYTES = 64 * 1024;
 
 export function jsonCodec(text: string, references: readonly Reference[]): FormatCodec {
   const validator = new JsonValidator();
   let root: Subschema | undefined;
   // Decoding does not need the schema, so it is parsed on first use.
   const schema = (): Subschema => {
+    if (root === undefined) requireTimeLimit();
     root ??= parseNodes(text, references).root;
     return root;
-  };
-  const check = (input: JsonInput): void => {
-    const value = input.plain();
-    validator.check(schema(), value, input.text.length);
   };
   return {
     decode(bytes) {
@@ -27,14 +28,21 @@ export function jsonCodec(text: string, references: readonly Reference[]): Forma
       } catch (error) {
         throw new DecodingError((error as Error).message);
       }
-      return { name: "", value: JSON.parse(quoteLongNumbers(json)) as ShownValue };
+      return {
+        name: "",
+        // A caller that prints the text does not need the value.
+        get value(): ShownValue {
+          return JSON.parse(quoteLongNumbers(json)) as ShownValue;
+        },
+      };
     },
     write(input, out) {
-      check(input);
+      validator.check(schema(), input);
       // The text is sent unchanged, because parsing would round large numbers.
       out.text(input.text);
     },
-    validate: (bytes) => check(new JsonInput(toShownText(bytes))),
+    validate: (bytes) => validator.check(schema(), new JsonInput(toShownText(bytes))),
+    isQuick: (size) => size <= QUICK_BYTES,
     outline: () => jsonOutline(schema(), validator),
   };
 }

@@ -1,10 +1,9 @@
 import { type Json, JsonNumber } from "../json-tree.ts";
-import { SchemaError } from "../limits.ts";
 import type { Outline, ValueForm, ValueKind } from "../outline.ts";
 import { withTimeLimit } from "../time-limit.ts";
 import { applying, type SchemaNode, type Subschema } from "./json-nodes.ts";
+import { patternTest } from "./json-texts.ts";
 import type { JsonValidator } from "./json-validator.ts";
-import { unicodePattern } from "./unicode-pattern.ts";
 
 /** Kinds by the value of `type` or `format`. */
 const KINDS = new Map<Json | undefined, ValueKind>([
@@ -57,15 +56,13 @@ export function jsonOutline(root: Subschema, validator: JsonValidator): Outline 
 }
 
 function matches(pattern: string, name: string): boolean {
-  const test = (): boolean => {
-    try {
-      return new RegExp(unicodePattern(pattern), "u").test(name);
-    } catch (error) {
-      throw new SchemaError((error as SyntaxError).message);
-    }
-  };
+  const { test } = patternTest(pattern);
   // If the pattern is too slow for this name, the validator reports that for the first value.
-  return withTimeLimit(name.length, test, () => true);
+  return withTimeLimit(
+    name.length,
+    () => test(name),
+    () => true,
+  );
 }
 
 function kindsOf(nodes: readonly SchemaNode[]): Set<ValueKind> {

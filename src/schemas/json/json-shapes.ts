@@ -320,17 +320,23 @@ export function canonicalText(json: Json): string {
   return printJson(withSortedKeys(json), ({ isInteger, text, value }) => (isInteger ? text : String(value)));
 }
 
-export function boundsOf({ keywords: json }: SchemaNode, keys: readonly string[]): Bounds {
+function boundsOf(node: SchemaNode, keys: readonly string[]): Bounds {
   const bounds = new Map<string, number>();
   for (const key of keys) {
-    let value = json.get(key);
-    // In draft 4, these keywords are flags of `minimum` and `maximum`.
-    if (typeof value === "boolean" && key.startsWith("exclusive"))
-      value = value ? json.get(key.replace("exclusiveM", "m")) : undefined;
-    if (value instanceof JsonNumber) bounds.set(key, value.value);
-    else if (value !== undefined) throw invalid(key, value, "a number");
+    const bound = boundOf(node, key);
+    if (bound !== undefined) bounds.set(key, bound.value);
   }
   return bounds;
+}
+
+/** Returns the value of a numeric keyword. Throws a `SchemaError` if it is not a number. */
+export function boundOf({ keywords: json }: SchemaNode, key: string): JsonNumber | undefined {
+  let value = json.get(key);
+  // In draft 4, these keywords are flags of `minimum` and `maximum`.
+  if (typeof value === "boolean" && key.startsWith("exclusive"))
+    value = value ? json.get(key.replace("exclusiveM", "m")) : undefined;
+  if (value === undefined || value instanceof JsonNumber) return value;
+  throw invalid(key, value, "a number");
 }
 
 function checkPattern(pattern: string): void {

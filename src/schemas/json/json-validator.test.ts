@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createCodec } from "../codec.ts";
+import { tryWithoutTimeLimit } from "../time-limit.ts";
 
 const LATEST = "https://json-schema.org/draft/2020-12/schema";
 
@@ -88,4 +89,46 @@ test("an error names the allowed values, whatever characters the property's name
       problem({ properties: { [name]: { enum: [1, 2] } } }, { [name]: 3 }),
       `${name} is 3. Instance does not match any of [1,2].`,
     );
+});
+
+test("integers beyond 2^53 are compared with all their digits", () => {
+  const [even, odd, max] = ["9007199254740992", "9007199254740993", "9223372036854775807"];
+  for (const [schema, valid, invalid] of [
+    [`{"const":${odd}}`, `${odd}.0`, even],
+    [`{"enum":[{"id":${even}}]}`, '{"id":9.007199254740992e15}', `{"id":${odd}}`],
+    [`{"not":{"const":${odd}}}`, even, odd],
+    [`{"minimum":${odd}}`, odd, even],
+    [`{"minimum":-${even}}`, `-${even}`, `-${odd}`],
+    [`{"maximum":${max}}`, max, "9223372036854775808"],
+    [`{"exclusiveMinimum":${even}}`, odd, even],
+    [`{"exclusiveMaximum":${odd}}`, even, odd],
+    ['{"maximum":1e400}', "9e399", "1e999999999"],
+    ['{"multipleOf":2}', "1e999999999", odd],
+    ['{"multipleOf":3}', odd, "1e999999999"],
+    [`{"multipleOf":${odd}}`, "18014398509481986", even],
+    ['{"uniqueItems":true}', `[${even},${odd}]`, `[${odd},${odd}0e-1]`],
+  ]) {
+    const codec = createCodec("JSON", schema);
+    codec.encode(valid);
+    const namesValue = (error: Error): boolean => error.message.startsWith(`The value is ${invalid}. `);
+    assert.throws(() => codec.encode(invalid), namesValue, schema);
+  }
+});
+
+test("a check requires a time limit only if the value makes it costly", () => {
+  const isQuick = (schema: object, value: unknown): boolean => {
+    const codec = createCodec("JSON", JSON.stringify(schema));
+    codec.encode("null");
+    return tryWithoutTimeLimit(() => codec.validate(Buffer.from(JSON.stringify(value))));
+  };
+  const many = <T>(count: number, item: (at: number) => T): T[] => Array.from({ length: count }, (_, at) => item(at));
+  const wide = Object.fromEntries(many(3000, (at) => [`f${at}`, at]));
+  for (const [schema, cheap, costly] of [
+    [{ pattern: "^.*,.*,.*;$" }, "a,b,c;", `${",".repeat(1000)};`],
+    [{ items: { pattern: "^(a+)+$" } }, [], ["a"]],
+    [{ items: { allOf: many(500, () => ({})) } }, [1], many(500, () => 1)],
+    [{ anyOf: [...many(100, () => ({ properties: { f0: false } })), true] }, { f0: 1 }, wide],
+    [{ allOf: many(100, () => ({ uniqueItems: true })) }, [{}, []], [wide, {}]],
+  ] as const)
+    assert.deepEqual([isQuick(schema, cheap), isQuick(schema, costly)], [true, false], JSON.stringify(cheap));
 });
