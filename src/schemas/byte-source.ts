@@ -55,6 +55,21 @@ export class ByteSource {
     return first < 0x80 ? first : this.longVarint(first);
   }
 
+  /** Like `varint`, but returns only the lowest 32 bits. */
+  varint32(): number {
+    const { bytes, end } = this;
+    let value = 0;
+    for (let { at } = this, shift = 0; shift < 7 * VARINT_BYTES; shift += 7) {
+      if (at >= end) throw new DecodingError("it ends where 1 more byte should follow");
+      const byte = bytes[at++];
+      if (shift < 32) value |= (byte & 0x7f) << shift;
+      if (byte >= 0x80) continue;
+      this.at = at;
+      return value >>> 0;
+    }
+    throw new DecodingError(`a number has more than ${VARINT_BYTES} bytes`);
+  }
+
   /** Reads a variable-length integer with the sign in its lowest bit. */
   zigzag(): number | bigint {
     const value = this.varint();

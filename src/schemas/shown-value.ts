@@ -76,6 +76,11 @@ export function newObject(): Record<string, ShownValue> {
   return Object.create(NO_MEMBERS) as Record<string, ShownValue>;
 }
 
+/** Returns an equal string in the form in which V8 keeps the keys of objects, and compares them by identity. */
+export function interned(name: string): string {
+  return Object.keys({ [name]: true })[0];
+}
+
 /** Formats a decimal, given its unscaled value in two's complement and its scale. */
 export function toShownDecimal(bytes: Uint8Array, scale: number): string {
   if (bytes.length === 0) return "0";

@@ -55,11 +55,6 @@ export function parseBytes(value: unknown): Buffer | undefined {
   return isHex ? Buffer.from(value.slice(2), "hex") : undefined;
 }
 
-/** Converts a string to UTF-8, which cannot represent half of a surrogate pair. */
-export function parseText(value: unknown): Buffer | undefined {
-  return typeof value === "string" && !/\p{Surrogate}/u.test(value) ? Buffer.from(value) : undefined;
-}
-
 /** A decimal number: `unscaled` divided by 10 to the power of `scale`. */
 export interface Decimal {
   readonly unscaled: bigint;
@@ -79,11 +74,6 @@ export function parseScaled(value: unknown, scale: number): bigint | undefined {
   const factor = 10n ** BigInt(Math.abs(scale - found.scale));
   if (scale >= found.scale) return found.unscaled * factor;
   return found.unscaled % factor === 0n ? found.unscaled / factor : undefined;
-}
-
-export function parseIntegerValue(value: unknown, [min, max]: readonly [bigint, bigint]): bigint | undefined {
-  const found = parseScaled(value, 0);
-  return found !== undefined && found >= min && found <= max ? found : undefined;
 }
 
 /** Parses an integer of `bits` bits. The result is a bigint only if it is not a safe integer. */

@@ -4,7 +4,7 @@ import { ExitCode, Failure } from "../../runtime/failure.ts";
 import { ByteSource } from "../../schemas/byte-source.ts";
 import { createCodec } from "../../schemas/codec.ts";
 import { SchemaError } from "../../schemas/limits.ts";
-import { decodeProtobuf, readMessageIndexes } from "../../schemas/protobuf/proto-decoder.ts";
+import { ProtoDecoder, readMessageIndexes } from "../../schemas/protobuf/proto-decoder.ts";
 import { ProtoLayouts } from "../../schemas/protobuf/proto-layouts.ts";
 import { ProtoSchema } from "../../schemas/protobuf/proto-schema.ts";
 import { DecodingError } from "../../schemas/shown-value.ts";
@@ -74,8 +74,9 @@ function protobufReader({ files, message }: SchemaFormat): PartReader {
   const prefix = [indexes.length, ...indexes]
     .reduce((writer, each) => writer.sint32(each), new BinaryWriter())
     .finish();
+  const decoder = new ProtoDecoder(layouts);
   const decode = (...parts: Uint8Array[]): PartContent => ({
-    json: JSON.stringify(decodeProtobuf(layouts, concatBytes(parts)).value),
+    json: JSON.stringify(decoder.decode(concatBytes(parts)).value),
   });
   const read = (bytes: Uint8Array): PartContent => {
     // No field has the number 0, so a message never begins with a zero byte.

@@ -1,161 +1,170 @@
-import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { WireType } from "@bufbuild/protobuf/wire";
+import { ByteWriter } from "../byte-writer.ts";
 import type { Json, JsonObject } from "../json-tree.ts";
 import { toShownBytes } from "../shown-value.ts";
-import {
-  EncodingError,
-  fieldPath,
-  notAllowed,
-  parseFloatValue,
-  parseIntegerValue,
-  parseText,
-  unknownField,
-} from "../typed-value.ts";
-import { type FieldLayout, isMessage, isWide, type ProtoLayouts, rangeOf, type ScalarType } from "./proto-layouts.ts";
-import { type EnumType, isPair, type MessageType } from "./proto-types.ts";
-import { ANY, hasInlineFields, parseHexOrBase64, SHORT_FORMS, VALUE } from "./short-forms.ts";
+import { EncodingError, fieldPath, notAllowed, unknownField } from "../typed-value.ts";
+import type { ProtoLayouts } from "./proto-layouts.ts";
+import { type FieldPlan, type MessagePlan, ProtoPlans } from "./proto-plans.ts";
+import { isZero, type Scalar } from "./proto-scalars.ts";
+import { hasInlineFields, VALUE } from "./short-forms.ts";
 
-/**
- * Encodes the message `name`, or the first if `name` is null, after its indexes. Throws an
- * `EncodingError` that names the field if the value does not match.
- */
-export function encodeProtobuf(layouts: ProtoLayouts, name: string | null, value: Json): Uint8Array {
-  const all = layouts.indexesByName();
-  const type = layouts.messageNamed(name);
-  if (type === undefined)
-    throw new EncodingError(
-      `The schema has no message type${name === null ? "" : ` named ${name}; it has ${[...all.keys()].join(", ")}`}.`,
-    );
-  const indexes = all.get(type.name) ?? [];
-  const encoder = new ProtoEncoder(layouts);
-  for (const each of indexes.join() === "0" ? [0] : [indexes.length, ...indexes]) encoder.writer.sint32(each);
-  encoder.writeMessage(type, value, "");
-  return encoder.writer.finish();
+/** The last step of a path: a name, an index, or undefined for none. Paths are joined late, because most are not shown. */
+type Step = string | number | undefined;
+
+/** A field that a value sets, and the name that it uses. */
+interface Member {
+  readonly field: FieldPlan;
+  readonly name: string;
+  readonly given: Json;
 }
 
-class ProtoEncoder {
-  readonly writer = new BinaryWriter();
-  private readonly layouts: ProtoLayouts;
+export class ProtoEncoder {
+  private readonly plans: ProtoPlans;
+  /** The plan of each message that was asked for, and the numbers that precede it. */
+  private readonly roots = new Map<string | null, { plan: MessagePlan; prefix: readonly number[] }>();
 
   constructor(layouts: ProtoLayouts) {
-    this.layouts = layouts;
+    this.plans = new ProtoPlans(layouts);
   }
 
-  writeMessage(type: MessageType, value: Json, place: string): void {
-    const { byName, byNumber, problem } = this.layouts.of(type);
-    if (problem !== undefined) throw new EncodingError(`${problem}.`);
-    const names = (): string[] => type.message.fields.map(({ name }) => name);
-    const form = SHORT_FORMS.get(type.name);
-    const members = (type.name === ANY ? this.pack(value, place) : form?.parse(value)) ?? value;
+  /**
+   * Appends the message `name`, or the first if `name` is null, after its indexes. Throws an
+   * `EncodingError` that names the field if the value does not match.
+   */
+  write(out: ByteWriter, name: string | null, value: Json): void {
+    const { plan, prefix } = this.roots.get(name) ?? this.addRoot(name);
+    for (const each of prefix) out.zigzag(each);
+    this.writeMessage(out, plan, value, "");
+  }
+
+  private addRoot(name: string | null): { plan: MessagePlan; prefix: readonly number[] } {
+    const { layouts } = this.plans;
+    const all = layouts.indexesByName();
+    const type = layouts.messageNamed(name);
+    if (type === undefined)
+      throw new EncodingError(
+        `The schema has no message type${name === null ? "" : ` named ${name}; it has ${[...all.keys()].join(", ")}`}.`,
+      );
+    const indexes = all.get(type.name) ?? [];
+    const root = { plan: this.plans.of(type), prefix: indexes.join() === "0" ? [0] : [indexes.length, ...indexes] };
+    this.roots.set(name, root);
+    return root;
+  }
+
+  private writeMessage(out: ByteWriter, plan: MessagePlan, value: Json, place: string): void {
+    if (plan.problem !== undefined) throw new EncodingError(`${plan.problem}.`);
+    const { shortForm, sorted } = plan;
+    const members = (plan.isAny ? this.pack(value, place) : shortForm?.parse(value)) ?? value;
     if (!(members instanceof Map))
-      throw notAllowed(place, value, form?.expected ?? `an object with the fields ${names().join(", ")}`);
-    // The fields of a oneof share one slot.
-    const slots = new Map<string | number, { name: string; field: FieldLayout; given: Json }>();
+      throw notAllowed(place, value, shortForm?.expected ?? `an object with the fields ${namesOf(plan).join(", ")}`);
+    const slots = new Array<Member | undefined>(sorted.length);
     for (const [name, given] of members) {
-      const field = byName.get(name);
-      if (field === undefined) throw unknownField(place, name, names());
+      const field = plan.byName.get(name);
+      if (field === undefined) throw unknownField(place, name, namesOf(plan));
       // In Protobuf's JSON, null means that a field is not set.
       if (given === null) continue;
-      const rival = slots.get(field.oneof ?? field.number);
+      const rival = slots[field.slot];
       if (rival !== undefined)
         throw new EncodingError(`${fieldPath(place, rival.name)} and ${name} are both set; expected only one of them.`);
-      slots.set(field.oneof ?? field.number, { name, field, given });
+      slots[field.slot] = { field, name, given };
     }
-    for (const { label, number, name, type: expected } of byNumber.values())
-      if (label === "required" && !slots.has(number))
-        throw notAllowed(fieldPath(place, name), undefined, `a value of the type ${expected}`);
-    for (const { name, field, given } of [...slots.values()].sort((a, b) => a.field.number - b.field.number))
-      this.writeField(field, given, members === value ? fieldPath(place, name) : place);
+    for (const { slot, name, type } of plan.required)
+      if (slots[slot] === undefined) throw notAllowed(fieldPath(place, name), undefined, `a value of the type ${type}`);
+    for (const field of sorted) {
+      const member = slots[field.slot];
+      if (member?.field !== field) continue;
+      const step = members === value ? member.name : undefined;
+      if (field.kind === "single") this.writeValue(out, field, member.given, place, step, !field.hasPresence);
+      else this.writeRepeated(out, field, member.given, pathOf(place, step));
+    }
   }
 
-  private writeField(field: FieldLayout, value: Json, place: string): void {
-    const { writer } = this;
-    const { kind, number, target } = field;
-    if (kind === "single") this.writeValue(field, value, place, !field.hasPresence);
+  private writeRepeated(out: ByteWriter, field: FieldPlan, value: Json, place: string): void {
+    const { scalar } = field;
     // A list of pairs has the same encoding as a map, so either may be written like the other.
-    else if (
-      value instanceof Map &&
-      isMessage(target) &&
-      isPair(target.message) &&
-      field.wireType !== WireType.StartGroup
-    )
-      this.writeMap(field, value, place);
-    else if (!Array.isArray(value)) throw notAllowed(place, value, kind === "map" ? "an object" : "a list");
-    else if (field.isPacked && value.length > 0 && !isMessage(target)) {
-      writer.tag(number, WireType.LengthDelimited).fork();
-      for (const [at, each] of value.entries()) writeSimple(writer, target, each, `${place}[${at}]`);
-      writer.join();
-    } else for (const [at, each] of value.entries()) this.writeValue(field, each, `${place}[${at}]`);
+    if (value instanceof Map && field.hasPairs && field.wireType !== WireType.StartGroup)
+      this.writeMap(out, field, value, place);
+    else if (!Array.isArray(value)) throw notAllowed(place, value, field.kind === "map" ? "an object" : "a list");
+    else if (field.isPacked && value.length > 0 && scalar !== undefined) {
+      writeTag(out, field, WireType.LengthDelimited);
+      const start = out.beginSized();
+      for (let at = 0; at < value.length; at++) scalar.write(out, parse(scalar, value[at], place, at));
+      out.endSized(start, "varint");
+    } else for (let at = 0; at < value.length; at++) this.writeValue(out, field, value[at], place, at, false);
   }
 
-  private writeMap({ number, target }: FieldLayout, entries: JsonObject, place: string): void {
-    const [keyField, valueField] = this.layouts.of(target as MessageType).byNumber.values();
-    const omitsNull = isMessage(valueField.target) && valueField.target.name !== VALUE;
-    for (const [key, value] of entries) {
-      this.writer.tag(number, WireType.LengthDelimited).fork();
-      this.writeValue(
-        keyField,
-        keyField.type === "bool" && /^(true|false)$/.test(key) ? key === "true" : key,
-        `A key of ${place}`,
-      );
-      if (value !== null || !omitsNull) this.writeValue(valueField, value, fieldPath(place, key));
-      this.writer.join();
+  private writeMap(out: ByteWriter, field: FieldPlan, entries: JsonObject, place: string): void {
+    const [keyField, valueField] = field.message.fields;
+    const omitsNull = valueField.scalar === undefined && valueField.message.name !== VALUE;
+    const hasBoolKeys = keyField.type === "bool";
+    const keyPlace = `A key of ${place}`;
+    for (const [name, value] of entries) {
+      writeTag(out, field, WireType.LengthDelimited);
+      const start = out.beginSized();
+      const key = hasBoolKeys && (name === "true" || name === "false") ? name === "true" : name;
+      this.writeValue(out, keyField, key, keyPlace, undefined, false);
+      if (value !== null || !omitsNull) this.writeValue(out, valueField, value, place, name, false);
+      out.endSized(start, "varint");
     }
   }
 
   private writeValue(
-    { number, target, wireType }: FieldLayout,
+    out: ByteWriter,
+    field: FieldPlan,
     value: Json,
     place: string,
-    omitsDefault = false,
+    step: Step,
+    omitsZero: boolean,
   ): void {
-    const { writer } = this;
-    if (!isMessage(target)) {
-      const bytes = writeSimple(new BinaryWriter(), target, value, place).finish();
-      // The default of every type is encoded as zeros.
-      if (!omitsDefault || bytes.some((byte) => byte !== 0)) writer.tag(number, wireType).raw(bytes);
+    const { scalar, wireType } = field;
+    if (scalar !== undefined) {
+      const parsed = parse(scalar, value, place, step);
+      if (omitsZero && isZero(parsed)) return;
+      writeTag(out, field, wireType);
+      scalar.write(out, parsed);
       return;
     }
-    writer.tag(number, wireType);
-    if (wireType !== WireType.StartGroup) writer.fork();
-    this.writeMessage(target, value, place);
-    if (wireType === WireType.StartGroup) writer.tag(number, WireType.EndGroup);
-    else writer.join();
+    writeTag(out, field, wireType);
+    const start = wireType === WireType.StartGroup ? undefined : out.beginSized();
+    this.writeMessage(out, field.message, value, pathOf(place, step));
+    if (start === undefined) writeTag(out, field, WireType.EndGroup);
+    else out.endSized(start, "varint");
   }
 
   /** Returns the fields of an `Any` that is given with `@type` and its content. */
   private pack(value: Json, place: string): JsonObject | undefined {
     if (!(value instanceof Map) || !value.has("@type")) return undefined;
     const url = value.get("@type") as Json;
-    const type = this.layouts.messageOfUrl(String(url));
-    if (type === undefined)
+    const plan = this.plans.ofUrl(String(url));
+    if (plan === undefined)
       throw notAllowed(fieldPath(place, "@type"), url, "an address that ends with a message of the schema");
     const content = new Map([...value].filter(([name]) => name !== "@type"));
     // Some libraries write an `Empty` like the types that have a short form.
     const isWrapped =
-      (!hasInlineFields(type.name) || type.name === "google.protobuf.Empty") &&
+      (!hasInlineFields(plan.name) || plan.name === "google.protobuf.Empty") &&
       content.size === 1 &&
       content.has("value");
-    const inner = new ProtoEncoder(this.layouts);
-    inner.writeMessage(type, isWrapped ? (content.get("value") as Json) : content, place);
-    return new Map(Object.entries({ type_url: url, value: toShownBytes(inner.writer.finish()) }));
+    const inner = new ByteWriter();
+    this.writeMessage(inner, plan, isWrapped ? (content.get("value") as Json) : content, place);
+    return new Map(Object.entries({ type_url: url, value: toShownBytes(inner.take()) }));
   }
 }
 
-function writeSimple(writer: BinaryWriter, type: ScalarType | EnumType, value: Json, place: string): BinaryWriter {
-  const reject = (allowed: string): never => {
-    throw notAllowed(place, value, allowed);
-  };
-  if (typeof type !== "string") {
-    if (value === null && type.name === "google.protobuf.NullValue") return writer.int32(0);
-    const number = type.values.find(({ name }) => name === value)?.number ?? parseIntegerValue(value, rangeOf("int32"));
-    return writer.int32(Number(number ?? reject(`one of ${type.values.map(({ name }) => name).join(", ")}`)));
-  }
-  if (type === "string") return writer.bytes(parseText(value) ?? reject("a string"));
-  if (type === "bytes") return writer.bytes(parseHexOrBase64(value) ?? reject("bytes like 0x00ff, or base64"));
-  if (type === "bool") return writer.bool(typeof value === "boolean" ? value : reject("true or false"));
-  if (type === "float") return writer.float(Math.fround(parseFloatValue(value, type) ?? reject("a number")));
-  if (type === "double") return writer.double(parseFloatValue(value, type) ?? reject("a number"));
-  const range = rangeOf(type);
-  const integer = parseIntegerValue(value, range) ?? reject(`a whole number from ${range[0]} to ${range[1]}`);
-  return isWide(type) ? writer[type](integer) : writer[type](Number(integer));
+function writeTag(out: ByteWriter, { number }: FieldPlan, wireType: WireType): void {
+  out.varint(((number << 3) | wireType) >>> 0);
+}
+
+function parse(scalar: Scalar, value: Json, place: string, step: Step): unknown {
+  const parsed = scalar.parse(value);
+  if (parsed === undefined) throw notAllowed(pathOf(place, step), value, scalar.expected);
+  return parsed;
+}
+
+function pathOf(place: string, step: Step): string {
+  if (step === undefined) return place;
+  return typeof step === "number" ? `${place}[${step}]` : fieldPath(place, step);
+}
+
+function namesOf({ fields }: MessagePlan): string[] {
+  return fields.map(({ name }) => name);
 }

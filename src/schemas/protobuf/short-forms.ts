@@ -5,7 +5,7 @@ import { type Json, JsonNumber, type JsonObject } from "../json-tree.ts";
 import { MAX_SCALE, type ShownValue, toShownBytes, toShownDecimal } from "../shown-value.ts";
 import { parseBytes, parseDecimal, twosComplement } from "../typed-value.ts";
 
-interface ShortForm {
+export interface ShortForm {
   /** Description of the form, for errors. */
   readonly expected: string;
   /** Returns the short form, or undefined to show the fields. */

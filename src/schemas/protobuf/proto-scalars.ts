@@ -1,0 +1,161 @@
+// How each type other than a message is shown, entered and encoded.
+import type { ByteSource } from "../byte-source.ts";
+import type { ByteWriter } from "../byte-writer.ts";
+import type { Json } from "../json-tree.ts";
+import { type ShownValue, toShownBytes, toShownFloat, toShownFloat32, toShownInteger } from "../shown-value.ts";
+import { parseFloatValue, parseInteger } from "../typed-value.ts";
+import { type IntegerType, isWide, rangeOf, type ScalarType } from "./proto-layouts.ts";
+import type { EnumType } from "./proto-types.ts";
+import { parseHexOrBase64 } from "./short-forms.ts";
+
+type Integer = number | bigint;
+
+export interface Scalar<T = unknown> {
+  /** Description of the values, for errors. */
+  readonly expected: string;
+  /** The default, as it is shown. */
+  readonly zero: ShownValue;
+  read(source: ByteSource): ShownValue;
+  /** Returns undefined if the value has another form. */
+  parse(value: Json): T | undefined;
+  write(out: ByteWriter, value: T): void;
+}
+
+export const STRING: Scalar<string> = {
+  expected: "a string",
+  zero: "",
+  read: (source) => source.text(source.varint32()),
+  // UTF-8 cannot represent half of a surrogate pair.
+  parse: (value) => (typeof value === "string" && value.isWellFormed() ? value : undefined),
+  write(out, value) {
+    const start = out.beginSized();
+    out.text(value);
+    out.endSized(start, "varint");
+  },
+};
+
+const BYTES: Scalar<Uint8Array> = {
+  expected: "bytes like 0x00ff, or base64",
+  zero: "0x",
+  read: (source) => toShownBytes(source.take(source.varint32())),
+  parse: parseHexOrBase64,
+  write(out, value) {
+    out.varint(value.length);
+    out.bytes(value);
+  },
+};
+
+const BOOL: Scalar<boolean> = {
+  expected: "true or false",
+  zero: false,
+  read: (source) => source.varint() !== 0,
+  parse: (value) => (typeof value === "boolean" ? value : undefined),
+  write: (out, value) => out.byte(value ? 1 : 0),
+};
+
+const FLOAT: Scalar<number> = {
+  expected: "a number",
+  zero: 0,
+  read: (source) => toShownFloat32(source.float()),
+  parse(value) {
+    const number = parseFloatValue(value, "float");
+    return number === undefined ? undefined : Math.fround(number);
+  },
+  write: (out, value) => out.float(value),
+};
+
+const DOUBLE: Scalar<number> = {
+  expected: "a number",
+  zero: 0,
+  read: (source) => toShownFloat(source.double()),
+  parse: (value) => parseFloatValue(value, "double"),
+  write: (out, value) => out.double(value),
+};
+
+const writeVarint = (out: ByteWriter, value: Integer): void => out.varint(value);
+const writeZigzag = (out: ByteWriter, value: Integer): void => out.zigzag(value);
+const writeFixed32 = (out: ByteWriter, value: Integer): void => out.fixed32(value as number);
+const writeFixed64 = (out: ByteWriter, value: Integer): void => out.fixed64(value);
+
+const SCALARS: Readonly<Record<ScalarType, Scalar>> = {
+  string: STRING,
+  bytes: BYTES,
+  bool: BOOL,
+  float: FLOAT,
+  double: DOUBLE,
+  int32: integer("int32", (source) => source.varint32() | 0, writeVarint),
+  uint32: integer("uint32", (source) => source.varint32(), writeVarint),
+  sint32: integer("sint32", readSint32, writeZigzag),
+  fixed32: integer("fixed32", readFixed32, writeFixed32),
+  sfixed32: integer("sfixed32", (source) => readFixed32(source) | 0, writeFixed32),
+  int64: integer("int64", (source) => shownSigned(source.varint()), writeVarint),
+  uint64: integer("uint64", (source) => toShownInteger(source.varint()), writeVarint),
+  sint64: integer("sint64", (source) => toShownInteger(source.zigzag()), writeZigzag),
+  fixed64: integer("fixed64", (source) => toShownInteger(readFixed64(source)), writeFixed64),
+  sfixed64: integer("sfixed64", (source) => shownSigned(readFixed64(source)), writeFixed64),
+};
+
+const ENUMS = new WeakMap<EnumType, Scalar>();
+
+export function scalarOf(type: ScalarType | EnumType): Scalar {
+  if (typeof type === "string") return SCALARS[type];
+  const scalar = ENUMS.get(type) ?? enumScalar(type);
+  ENUMS.set(type, scalar);
+  return scalar;
+}
+
+/** Returns whether the result of `parse` is the default of its type. −0 is not. */
+export function isZero(value: unknown): boolean {
+  return Object.is(value, 0) || value === "" || value === false || (value instanceof Uint8Array && value.length === 0);
+}
+
+function integer(type: IntegerType, read: Scalar["read"], write: Scalar<Integer>["write"]): Scalar<Integer> {
+  const [min, max] = rangeOf(type);
+  const bits = isWide(type) ? 64 : 32;
+  const isSigned = min < 0;
+  return {
+    expected: `a whole number from ${min} to ${max}`,
+    zero: 0,
+    read,
+    parse: (value) => parseInteger(value, bits, isSigned),
+    write,
+  };
+}
+
+function enumScalar({ name, values }: EnumType): Scalar<Integer> {
+  // The first of several aliases counts.
+  const names = new Map(values.map((each) => [each.number, each.name] as const).reverse());
+  const numbers = new Map<Json, number>(values.map((each) => [each.name, each.number] as const).reverse());
+  if (name === "google.protobuf.NullValue") numbers.set(null, 0);
+  return {
+    expected: `one of ${values.map((each) => each.name).join(", ")}`,
+    zero: names.get(0) ?? 0,
+    read(source) {
+      const number = source.varint32() | 0;
+      return names.get(number) ?? number;
+    },
+    parse: (value) => numbers.get(value) ?? parseInteger(value, 32, true),
+    write: writeVarint,
+  };
+}
+
+function readSint32(source: ByteSource): number {
+  const value = source.varint32();
+  return (value >>> 1) ^ -(value & 1);
+}
+
+function readFixed32(source: ByteSource): number {
+  const { bytes } = source;
+  const at = source.skip(4);
+  return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0;
+}
+
+function readFixed64(source: ByteSource): Integer {
+  const low = readFixed32(source);
+  const high = readFixed32(source);
+  return high < 2 ** 21 ? high * 2 ** 32 + low : (BigInt(high) << 32n) | BigInt(low);
+}
+
+function shownSigned(value: Integer): number | string {
+  return typeof value === "number" ? value : toShownInteger(BigInt.asIntN(64, value));
+}
