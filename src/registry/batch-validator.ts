@@ -9,7 +9,7 @@ import { type Codec, createCodec } from "../schemas/codec.ts";
 import { protobufBody } from "../schemas/message-index.ts";
 import { type DataWithSchemaId, type SchemaPart, splitSchemaId } from "../schemas/schema-id.ts";
 import { DecodingError } from "../schemas/shown-value.ts";
-import { runWithin } from "../schemas/time-limit.ts";
+import { requireTimeLimit, runWithin, tryWithoutTimeLimit } from "../schemas/time-limit.ts";
 import { EncodingError } from "../schemas/typed-value.ts";
 import { Unavailable } from "./errors.ts";
 import { referencedTexts } from "./references.ts";
@@ -36,6 +36,8 @@ interface Rule {
   /** The subject that must have the schema. With `isPrefix`, the beginning of its name. */
   readonly subject: string;
   readonly isPrefix: boolean;
+  /** The schemas that were found during the current slice, by id. */
+  readonly schemas: Map<number | string, StoredVersion>;
 }
 
 /** Checks produced records against the registry, as the topic's configs demand. */
@@ -99,16 +101,21 @@ export class BatchValidator {
     const { clock } = this.scope.ports;
     let problem: string | undefined;
     let at = 0;
+    let endMs = 0;
     const checkSlice = (): void => {
-      for (const endMs = clock.monotonicMs() + SLICE_MS; at < records.length && clock.monotonicMs() < endMs; at++) {
+      while (at < records.length) {
         for (const rule of rules) problem ??= this.problemOf(records[at], rule);
         if (problem !== undefined) return;
+        at++;
+        if (clock.monotonicMs() >= endMs) return;
       }
     };
     while (at < records.length) {
       yield* giveWay();
-      if (!rules.some(({ checksPayload }) => checksPayload)) checkSlice();
-      else if (!runWithin(RECORD_LIMIT_MS, checkSlice) && at < records.length)
+      // The registry may have changed since the last slice.
+      for (const { schemas } of rules) if (schemas.size > 0) schemas.clear();
+      endMs = clock.monotonicMs() + SLICE_MS;
+      if (!tryWithoutTimeLimit(checkSlice) && !runWithin(RECORD_LIMIT_MS, checkSlice) && at < records.length)
         problem = `Checking the record takes more than ${RECORD_LIMIT_MS} ms.`;
       if (problem !== undefined) return invalid(problem, [{ batchIndex: records[at].index, message: problem }]);
     }
@@ -119,7 +126,10 @@ export class BatchValidator {
   private open(batch: Uint8Array): RecordCursor | null {
     const cursor = new RecordCursor(this.scope.ports.compression, MAX_DECOMPRESSED_BYTES);
     cursor.reset(batch, 0);
-    if (codecOf(batch, 0) !== 0) cursor.bytes = new Uint8Array(cursor.bytes);
+    const { bytes } = cursor;
+    // Views of a plain array are cheaper than those of a `Buffer`.
+    cursor.bytes =
+      codecOf(batch, 0) === 0 ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : new Uint8Array(bytes);
     return cursor.flaw === null ? cursor : null;
   }
 
@@ -135,27 +145,29 @@ export class BatchValidator {
           checksPayload,
           subject: this.registry.log.state.resolveAlias(`${topic}-${part}`),
           isPrefix: false,
+          schemas: new Map(),
         };
       return {
         part,
         checksPayload,
         subject: strategy.endsWith(".RecordNameStrategy") ? "" : `${topic}-`,
         isPrefix: true,
+        schemas: new Map(),
       };
     });
   }
 
-  private problemOf(record: ProducedRecord, { part, checksPayload, subject, isPrefix }: Rule): string | undefined {
-    const bytes = record[part];
+  private problemOf(record: ProducedRecord, rule: Rule): string | undefined {
+    const { part } = rule;
+    const bytes = part === "key" ? record.key : record.value;
     if (bytes === null) return undefined;
     const named = splitSchemaId(part, bytes, record.headers);
     if (named === null || named.id === null) return named?.problem ?? `The ${part} has no schema id.`;
-    const holders = this.registry.log.state.resolve(contextOf(subject), named.id);
-    const schema = holders.find((each) => (isPrefix ? each.subject.startsWith(subject) : each.subject === subject));
+    const schema = rule.schemas.get(named.id) ?? this.findSchema(rule, named.id);
     if (schema === undefined)
-      return `The ${part}'s schema ${named.id} is not registered under ${subject}${isPrefix ? "*" : ""}.`;
+      return `The ${part}'s schema ${named.id} is not registered under ${rule.subject}${rule.isPrefix ? "*" : ""}.`;
     try {
-      if (checksPayload) this.checkPayload(schema, named);
+      if (rule.checksPayload) this.checkPayload(schema, named);
       return undefined;
     } catch (error) {
       if (!(error instanceof DecodingError || error instanceof EncodingError)) throw error;
@@ -163,12 +175,23 @@ export class BatchValidator {
     }
   }
 
+  private findSchema({ subject, isPrefix, schemas }: Rule, id: number | string): StoredVersion | undefined {
+    const holders = this.registry.log.state.resolve(contextOf(subject), id);
+    const schema = holders.find((each) => (isPrefix ? each.subject.startsWith(subject) : each.subject === subject));
+    if (schema !== undefined) schemas.set(id, schema);
+    return schema;
+  }
+
   private checkPayload(version: StoredVersion, named: DataWithSchemaId): void {
     const { schemaType, schema } = version;
-    const codec =
-      this.codecs.get(version) ?? createCodec(schemaType, schema, referencedTexts(this.registry.log.state, version));
-    this.codecs.set(version, codec);
-    codec.validate(schemaType === "PROTOBUF" ? protobufBody(named) : named.body);
+    const bytes = schemaType === "PROTOBUF" ? protobufBody(named) : named.body;
+    let codec = this.codecs.get(version);
+    if (!codec?.isQuick?.(bytes.length)) requireTimeLimit();
+    if (codec === undefined) {
+      codec = createCodec(schemaType, schema, referencedTexts(this.registry.log.state, version));
+      this.codecs.set(version, codec);
+    }
+    codec.validate(bytes);
   }
 }
 
