@@ -1,12 +1,14 @@
-import { ARRAY, ARRAY_END, COLON, COMMA, OBJECT, OBJECT_END, QUOTE } from "./json-codes.ts";
+import { ARRAY, ARRAY_END, BACKSLASH, OBJECT, OBJECT_END, QUOTE } from "./json-codes.ts";
 import { endOfString, findRepeatedName } from "./json-text.ts";
 import { type Json, JsonParser } from "./json-tree.ts";
 import { MAX_NESTING } from "./limits.ts";
 import { EncodingError } from "./typed-value.ts";
 
-/** Numbers of digits from which `JsonParser` may reject a number. */
-const LONG_EXPONENT_DIGITS = 10;
-const LONG_NUMBER_DIGITS = 1000;
+/** Matches every exponent that `JsonParser` rejects. V8 searches several times faster if the digits are spelled out. */
+const LONG_EXPONENT = /\d[eE][\d+-]\d\d\d\d\d\d\d\d\d/;
+/** Half of the digits that `JsonParser` allows in a row. A longer row has as many from some multiple of this position. */
+const DIGIT_STRIDE = 500;
+const MANY_DIGITS = new RegExp(`\\d{${DIGIT_STRIDE}}`, "y");
 
 /**
  * The JSON text of one value. A codec parses it once, with `tree` or `plain`. Both throw the same
@@ -14,7 +16,7 @@ const LONG_NUMBER_DIGITS = 1000;
  */
 export class JsonInput {
   readonly text: string;
-  /** Returns whether a name repeats in the parsed text; null before it is parsed. */
+  /** Returns whether a name may repeat in the parsed text; null before it is parsed. */
   private hasRepeats: (() => boolean) | boolean | null = null;
 
   constructor(text: string) {
@@ -35,11 +37,10 @@ export class JsonInput {
 
   /** Returns the result of `JSON.parse`, in which long numbers are rounded. */
   plain(): unknown {
-    const written = countWrittenMembers(this.text);
-    if (written < 0) this.tree();
+    if (mayHaveLongNumber(this.text) || mayBeTooDeep(this.text)) this.tree();
     try {
       const value: unknown = JSON.parse(this.text);
-      this.hasRepeats ??= () => countMembers(value) < written;
+      this.hasRepeats ??= () => countMembers(value) < countNameEnds(this.text);
       return value;
     } catch (error) {
       // Our parser's error has a line and a column.
@@ -57,24 +58,43 @@ export class JsonInput {
   }
 }
 
-/** Counts the members of all objects. Returns −1 if the text may exceed a limit of `JsonParser`. */
-function countWrittenMembers(text: string): number {
-  let members = 0;
+function mayHaveLongNumber(text: string): boolean {
+  for (let at = 0; at + DIGIT_STRIDE <= text.length; at += DIGIT_STRIDE) {
+    MANY_DIGITS.lastIndex = at;
+    if (MANY_DIGITS.test(text)) return true;
+  }
+  return LONG_EXPONENT.test(text);
+}
+
+function mayBeTooDeep(text: string): boolean {
+  if (text.length <= 2 * MAX_NESTING || countUpTo(text, "{") + countUpTo(text, "[") <= MAX_NESTING) return false;
   let depth = 0;
-  let digitsLeft = LONG_NUMBER_DIGITS;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
     if (code === QUOTE) at = endOfString(text, at) - 1;
-    else if (code >= 48 && code <= 57) {
-      if (--digitsLeft === 0) return -1;
-    } else if (code === COLON) members++;
-    else if (code === ARRAY || code === OBJECT) {
-      if (++depth > MAX_NESTING) return -1;
-    } else if (code === ARRAY_END || code === OBJECT_END) depth--;
-    else if (code === 101 || code === 69) digitsLeft = LONG_EXPONENT_DIGITS;
-    else if (code === COMMA) digitsLeft = LONG_NUMBER_DIGITS;
+    else if (code === ARRAY_END || code === OBJECT_END) depth--;
+    else if ((code === ARRAY || code === OBJECT) && ++depth > MAX_NESTING) return true;
   }
-  return members;
+  return false;
+}
+
+/** Counts a character, but stops above `MAX_NESTING`. */
+function countUpTo(text: string, char: string): number {
+  let count = 0;
+  for (let at = text.indexOf(char); at >= 0 && count <= MAX_NESTING; at = text.indexOf(char, at + 1)) count++;
+  return count;
+}
+
+/** Returns at least the number of members of all objects: that of the colons which follow an unescaped quote. */
+function countNameEnds(text: string): number {
+  let count = 0;
+  for (let colon = text.indexOf(":"); colon >= 0; colon = text.indexOf(":", colon + 1)) {
+    let at = colon - 1;
+    while (text[at] <= " ") at--;
+    const isEscaped = text.charCodeAt(at - 1) === BACKSLASH && text.charCodeAt(at - 2) !== BACKSLASH;
+    if (text.charCodeAt(at) === QUOTE && !isEscaped) count++;
+  }
+  return count;
 }
 
 function countMembers(value: unknown): number {

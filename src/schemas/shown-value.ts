@@ -98,7 +98,10 @@ export function toShownDecimal(bytes: Uint8Array, scale: number): string {
 /** A value, and the name of its type. */
 export interface DecodedValue {
   readonly name: string;
+  /** May be a getter, which spreading the object does not copy. */
   readonly value: ShownValue;
+  /** The data as it was written; absent unless it is JSON. */
+  readonly text?: string;
   /** Why the bytes may mean something else; absent if they cannot. */
   readonly doubt?: string;
   /** Present if the record names its Protobuf message by another index than protoc's. */

@@ -37,7 +37,6 @@ const MAX_CONCURRENT = 8;
 /** Maximum number of schemas kept in memory. Schemas are evicted in the order they were loaded. */
 const MAX_KNOWN = 2_000;
 const NOT_DECODED: DecodedValue = { name: "", value: null };
-const UTF8 = new TextDecoder();
 
 export interface Registration {
   readonly id: number;
@@ -280,15 +279,16 @@ export class SchemaRegistry {
   decode(named: DataWithSchemaId, subject: string): Decoded {
     const { id, inHeader } = named;
     const { type, problem, decoded } = this.tryDecode(named, subject);
-    return { id, inHeader, type, problem, ...decoded };
+    const { text: _, value, ...about } = decoded;
+    return { id, inHeader, type, problem, ...about, value };
   }
 
   /** Like `decode`, but returns JSON on one line. Data that is JSON keeps the digits of its numbers. */
   decodeToJson(named: DataWithSchemaId, subject: string): Omit<Decoded, "value"> & { readonly json: string } {
-    const { id, inHeader, body } = named;
+    const { id, inHeader } = named;
     const { type, problem, decoded } = this.tryDecode(named, subject);
-    const { name, doubt, isRenumbered } = decoded;
-    const json = type === "JSON" && problem === null ? compactJson(UTF8.decode(body)) : JSON.stringify(decoded.value);
+    const { name, text, doubt, isRenumbered } = decoded;
+    const json = text === undefined ? JSON.stringify(decoded.value) : compactJson(text);
     const about = { id, inHeader, type, problem, name, json };
     return (doubt ?? isRenumbered)
       ? { ...about, ...(doubt && { doubt }), ...(isRenumbered && { isRenumbered }) }

@@ -1,7 +1,7 @@
 import type { FormatCodec } from "../codec.ts";
 import { JsonInput } from "../json-input.ts";
 import { quoteLongNumbers } from "../json-text.ts";
-import { DecodingError, type ShownValue, toShownText } from "../shown-value.ts";
+import { type DecodedValue, DecodingError, type ShownValue, toShownText } from "../shown-value.ts";
 import { requireTimeLimit } from "../time-limit.ts";
 import type { Reference } from "../typed-value.ts";
 import { parseNodes, type Subschema } from "./json-nodes.ts";
@@ -10,6 +10,20 @@ import { JsonValidator } from "./json-validator.ts";
 
 /** Size up to which parsing is quick. The validator counts its own steps. */
 const QUICK_BYTES = 64 * 1024;
+
+/** Valid JSON. The value is built on demand, because a caller that prints the text does not need it. */
+class DecodedJson implements DecodedValue {
+  readonly name = "";
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+
+  get value(): ShownValue {
+    return JSON.parse(quoteLongNumbers(this.text)) as ShownValue;
+  }
+}
 
 export function jsonCodec(text: string, references: readonly Reference[]): FormatCodec {
   const validator = new JsonValidator();
@@ -22,19 +36,14 @@ export function jsonCodec(text: string, references: readonly Reference[]): Forma
   };
   return {
     decode(bytes) {
-      const json = toShownText(bytes).replace(/^\uFEFF/, "");
+      const whole = toShownText(bytes);
+      const json = whole.startsWith("\uFEFF") ? whole.slice(1) : whole;
       try {
         JSON.parse(json);
       } catch (error) {
         throw new DecodingError((error as Error).message);
       }
-      return {
-        name: "",
-        // A caller that prints the text does not need the value.
-        get value(): ShownValue {
-          return JSON.parse(quoteLongNumbers(json)) as ShownValue;
-        },
-      };
+      return new DecodedJson(json);
     },
     write(input, out) {
       validator.check(schema(), input);

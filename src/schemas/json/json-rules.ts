@@ -18,6 +18,8 @@ export const NOTHING_ALLOWED = "The schema does not allow it.";
 export interface Rules {
   /** Bits of the allowed types. */
   readonly types: number;
+  /** Bits of the allowed types to which no further rule applies. */
+  readonly freeTypes: number;
   readonly expectedTypes: string;
   /** The keywords that apply to a value of any type. */
   readonly general: readonly GeneralRule[] | undefined;
@@ -49,6 +51,7 @@ export type GeneralRule =
   | { readonly keyword: "if"; readonly when: Rules; readonly ifTrue: Rules; readonly ifFalse: Rules };
 
 export interface Property {
+  readonly name: string;
   /** Undefined if only `required` names the property. */
   readonly rules: Rules | undefined;
   readonly isRequired: boolean;
@@ -71,6 +74,8 @@ export interface ObjectRules {
   readonly names: Rules | undefined;
   readonly dependencies: readonly Dependency[];
   readonly properties: ReadonlyMap<string, Property>;
+  /** The properties by position. Most values have them in this order. */
+  readonly inOrder: readonly Property[];
   readonly patterns: readonly { readonly pattern: TextTest | SchemaError; readonly rules: Rules }[];
   readonly additional: Rules | undefined;
   readonly unevaluated: Rules | undefined;
@@ -105,6 +110,7 @@ export interface StringRules {
 
 const ANYTHING: Rules = {
   types: ALL_TYPES,
+  freeTypes: ALL_TYPES,
   expectedTypes: "",
   general: undefined,
   object: undefined,
@@ -112,7 +118,7 @@ const ANYTHING: Rules = {
   number: undefined,
   string: undefined,
 };
-const NOTHING: Rules = { ...ANYTHING, general: [valuesRule("enum", [])] };
+const NOTHING: Rules = { ...ANYTHING, freeTypes: 0, general: [valuesRule("enum", [])] };
 
 /** Converts schemas, and those that they reference. */
 export class RuleBook {
@@ -161,14 +167,27 @@ export class RuleBook {
       const limit = boundOf(node, keyword);
       return limit === undefined ? [] : { keyword, limit: exactNumber(limit) };
     });
+    const [object, array, string] = [
+      unlessEmpty(this.objectRules(node)),
+      unlessEmpty(this.arrayRules(node)),
+      unlessEmpty(this.stringRules(node)),
+    ];
+    const allowed = types?.reduce<number>((bits, each) => bits | (TYPE_BITS.get(each) ?? 0), 0) ?? ALL_TYPES;
+    const ruled =
+      (general.length > 0 ? ALL_TYPES : 0) |
+      (number.length > 0 ? TYPE.number | TYPE.integer : 0) |
+      (object ? TYPE.object : 0) |
+      (array ? TYPE.array : 0) |
+      (string ? TYPE.string : 0);
     return {
-      types: types?.reduce<number>((bits, each) => bits | (TYPE_BITS.get(each) ?? 0), 0) ?? ALL_TYPES,
+      types: allowed,
+      freeTypes: allowed & ~ruled,
       expectedTypes: types?.map((each) => exactValue(each as Json)).join('", "') ?? "",
       general: general.length === 0 ? undefined : general,
-      object: unlessEmpty(this.objectRules(node)),
-      array: unlessEmpty(this.arrayRules(node)),
+      object,
+      array,
       number: number.length === 0 ? undefined : number,
-      string: unlessEmpty(this.stringRules(node)),
+      string,
     };
   }
 
@@ -203,8 +222,14 @@ export class RuleBook {
     const declared = this.convertMembers(node, "properties");
     const listed = this.orProblem(() => requireStrings(node.list("required"), "required"));
     const required = new Set(listed instanceof SchemaError ? [] : listed);
-    // The keys of an object are interned, so that a `Map` compares them with a value's keys by identity.
+    // The keys of an object are interned, so that they are compared with a value's keys by identity.
     const names = Object.keys(Object.fromEntries([...declared.keys(), ...required].map((name) => [name, true])));
+    const inOrder = names.map((name, position) => ({
+      name,
+      rules: declared.get(name),
+      isRequired: required.has(name),
+      position,
+    }));
     return {
       problem: listed instanceof SchemaError ? listed : undefined,
       required,
@@ -212,9 +237,8 @@ export class RuleBook {
       maxProperties: boundOf(node, "maxProperties")?.value,
       names: this.convertOptional(node, "propertyNames"),
       dependencies: [...this.dependencies(node)],
-      properties: new Map(
-        names.map((name, position) => [name, { rules: declared.get(name), isRequired: required.has(name), position }]),
-      ),
+      properties: new Map(inOrder.map((each) => [each.name, each])),
+      inOrder,
       patterns: Array.from(this.convertMembers(node, "patternProperties"), ([pattern, rules]) => ({
         pattern: this.patternTest(pattern),
         rules,

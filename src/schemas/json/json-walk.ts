@@ -67,9 +67,13 @@ export class JsonWalk {
   }
 
   private matches(rules: Rules, value: unknown, outer: Evaluated): boolean {
-    this.spend(1);
-    const earlier = this.mismatches.length;
+    if (++this.steps > QUICK_STEPS) requireTimeLimit();
     const type = typeBitsOf(value);
+    return (rules.freeTypes & type) !== 0 || this.matchesRules(rules, type, value, outer);
+  }
+
+  private matchesRules(rules: Rules, type: number, value: unknown, outer: Evaluated): boolean {
+    const earlier = this.mismatches.length;
     if ((rules.types & type) === 0) {
       if (!this.explains) return false;
       this.fail("type", value, `Instance type "${typeNameOf(type)}" is invalid. Expected "${rules.expectedTypes}".`);
@@ -102,7 +106,10 @@ export class JsonWalk {
   }
 
   private matchesChild(rules: Rules, key: string | number, value: unknown): boolean {
-    if (!this.explains) return this.matches(rules, value, undefined);
+    return this.explains ? this.explainChild(rules, key, value) : this.matches(rules, value, undefined);
+  }
+
+  private explainChild(rules: Rules, key: string | number, value: unknown): boolean {
     const { place } = this;
     this.place = typeof key === "number" ? `${place}[${key}]` : fieldPath(place, key);
     this.depth++;
@@ -174,7 +181,7 @@ export class JsonWalk {
 
   private matchesObject(rules: ObjectRules, object: Members, evaluated: Evaluated): boolean {
     if (rules.problem !== undefined) throw rules.problem;
-    const { properties, required, additional } = rules;
+    const { properties, inOrder, required, additional } = rules;
     if (this.explains)
       for (const name of required)
         if (!Object.hasOwn(object, name))
@@ -185,8 +192,10 @@ export class JsonWalk {
     const members = this.explains ? inSchemaOrder(rules, object) : object;
     let missing = required.size;
     let hasOthers = false;
+    let next = 0;
     for (const name in members) {
-      const property = properties.get(name);
+      const property = next < inOrder.length && inOrder[next].name === name ? inOrder[next] : properties.get(name);
+      if (property !== undefined) next = property.position + 1;
       if (property?.isRequired) missing--;
       if (property?.rules === undefined) {
         this.spend(1);
