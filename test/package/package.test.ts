@@ -133,7 +133,7 @@ test("a package without build output reports what is missing and how to get it",
   assert.equal(status, 1);
   assert.match(
     stderr,
-    /^This package of Holdfast was made without its build: .*cli\.js is missing\.\n.*--ignore-scripts/,
+    /^This package of Holdfast was made without its build: .*cli\.cjs is missing\.\n.*--ignore-scripts/,
   );
 });
 
