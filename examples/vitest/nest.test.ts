@@ -1,7 +1,7 @@
 import "reflect-metadata";
 import { Controller, type INestMicroservice, Inject, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import { ClientKafka, ClientsModule, EventPattern, Payload, Transport } from "@nestjs/microservices";
+import { type ClientKafka, ClientsModule, EventPattern, Payload, Transport } from "@nestjs/microservices";
 import { Holdfast } from "holdfast";
 import { lastValueFrom } from "rxjs";
 import { afterEach, beforeEach, expect, test } from "vitest";
