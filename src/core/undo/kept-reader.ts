@@ -34,6 +34,28 @@ interface Cursor {
   readonly offset: number;
 }
 
+/** Memory for reads, which its owner may use for one after the other. */
+export class ReadMemory {
+  /** Size of a read, unless a batch is larger. */
+  readonly readBytes: number;
+  private bytes = NOTHING;
+
+  constructor(readBytes: number) {
+    this.readBytes = readBytes;
+  }
+
+  /** Overwrites what was read before. */
+  take(length: number): Uint8Array {
+    if (this.bytes.length < length) this.bytes = new Uint8Array(length);
+    return this.bytes.subarray(0, length);
+  }
+
+  /** Leaves what was read to those who still use it. */
+  abandon(): void {
+    this.bytes = NOTHING;
+  }
+}
+
 /** Reads what this broker keeps, and checks every batch. Kept files have no indexes, so it reads them in order. */
 export class KeptReader {
   private readonly context: UndoContext;
@@ -64,14 +86,14 @@ export class KeptReader {
   }
 
   /** Returns batches from the one with `offset` on. Beyond a range of removed records, it reads the rest of the log. */
-  *read(name: KeptPartition, kind: string, offset: number): Task<KeptRecords> {
+  *read(name: KeptPartition, kind: string, offset: number, memory = new ReadMemory(READ_BYTES)): Task<KeptRecords> {
     const copies = this.context.kept.copiesOf(name);
     const deleted = copies.find(({ state }) => state.kind === "deleted");
     const copy = kind === "deleted" ? deleted : copies.find((each) => isInRange(each, kind, offset));
     const end = copy?.to ?? deleted?.state.committedEnd ?? this.liveLog(name)?.highWatermark ?? 0;
     if (offset >= end) return { records: NOTHING, nextOffset: offset };
     const file = this.filesOf(name, kind, end).find(({ from, to }) => from <= offset && offset < to);
-    if (file !== undefined) return yield* this.readFile(file, offset, end);
+    if (file !== undefined) return yield* this.readFile(file, offset, end, memory);
     const stored = copy ?? deleted;
     const log = this.liveLog(name);
     const topic = stored?.state.topic ?? log?.topic ?? "";
@@ -102,7 +124,7 @@ export class KeptReader {
     return [...kept.flatMap(({ segments }) => segments), ...(log === null ? [] : segmentsOf(log, end))];
   }
 
-  private *readFile(file: KeptSegment, offset: number, limit: number): Task<KeptRecords> {
+  private *readFile(file: KeptSegment, offset: number, limit: number, memory: ReadMemory): Task<KeptRecords> {
     const { digest } = this.context.ports;
     const end = Math.min(file.to, limit);
     // Compaction gives a new file the name of an old one, but hardly its size.
@@ -113,8 +135,8 @@ export class KeptReader {
       this.cursors.delete(key);
       return new UndoError(`${file.path} on broker ${this.context.replicas.nodeId} ${flaw} at position ${position}`);
     };
-    for (let length = READ_BYTES; next < end && position < file.bytes;) {
-      const bytes = yield* this.load(file.path, position, Math.min(length, file.bytes - position));
+    for (let length = memory.readBytes; next < end && position < file.bytes;) {
+      const bytes = yield* this.load(file.path, position, memory.take(Math.min(length, file.bytes - position)));
       let first = -1;
       let at = 0;
       for (; next < end && batchFlaw(bytes, at, bytes.length) !== "incomplete"; at += batchBytes(bytes, at)) {
@@ -131,7 +153,7 @@ export class KeptReader {
       if (first >= 0) return { records: bytes.subarray(first, at), nextOffset: next };
       const needed = bytes.length < BATCH_HEADER_BYTES ? 0 : batchBytes(bytes, 0);
       if (at === 0 && (needed <= length || needed > file.bytes - position)) throw damage("ends within a batch");
-      length = at === 0 ? needed : READ_BYTES;
+      length = at === 0 ? needed : memory.readBytes;
     }
     if (next < end && !file.mayHaveGaps) throw damage("ends too early");
     return { records: NOTHING, nextOffset: end };
@@ -144,8 +166,7 @@ export class KeptReader {
     if (this.cursors.size > MAX_CURSORS) this.cursors.delete(oldest);
   }
 
-  private *load(path: string, position: number, length: number): Task<Uint8Array> {
-    const bytes = new Uint8Array(length);
+  private *load(path: string, position: number, bytes: Uint8Array): Task<Uint8Array> {
     try {
       const file = this.context.ports.disk.open(path, false);
       const result = yield* wait<DiskError | number>((done) => {

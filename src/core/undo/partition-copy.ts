@@ -4,7 +4,9 @@ import { outcomeSubject, type RestorePlan, readNote } from "../metadata/undo-not
 import { ErrorCode } from "../protocol/errors.ts";
 import {
   baseOffset,
+  batchBytes,
   batchesIn,
+  hasBatch,
   isControl,
   lastOffset,
   producerId,
@@ -20,9 +22,12 @@ import { cutBatch, emptyBatch } from "./batches.ts";
 import type { Source } from "./catalogue.ts";
 import type { UndoContext } from "./context.ts";
 import { UndoError } from "./errors.ts";
+import { type KeptReader, ReadMemory } from "./kept-reader.ts";
 
 /** Most bytes in one append, so that small segments keep about their size. */
 const APPEND_BYTES = 65536;
+/** Size of a read of this broker's own copy. The incomplete batch at its end is read again, so it exceeds most batches by far. */
+const LOCAL_READ_BYTES = 4194304;
 
 /**
  * Fills one partition of a topic that is being restored, on its leader. The batches keep their offsets and producers,
@@ -33,6 +38,8 @@ export class PartitionCopy {
   /** Number of transactions that were aborted because nothing shows how they ended. */
   undecidedTransactions = 0;
   private readonly context: UndoContext;
+  private readonly reader: KeptReader;
+  private readonly memory = new ReadMemory(LOCAL_READ_BYTES);
   private readonly partition: Partition;
   private readonly log: Log;
   private readonly leaderEpoch: number;
@@ -42,8 +49,15 @@ export class PartitionCopy {
   /** A source that has failed moves to the end. */
   private sources: readonly Source[];
 
-  constructor(context: UndoContext, partition: Partition, plan: RestorePlan, to: number, sources: readonly Source[]) {
+  constructor(
+    { context, reader }: { context: UndoContext; reader: KeptReader },
+    partition: Partition,
+    plan: RestorePlan,
+    to: number,
+    sources: readonly Source[],
+  ) {
     this.context = context;
+    this.reader = reader;
     this.partition = partition;
     this.log = partition.log as Log;
     this.leaderEpoch = partition.leaderEpoch;
@@ -54,13 +68,21 @@ export class PartitionCopy {
   }
 
   *run(): Task {
+    try {
+      yield* this.copy();
+    } finally {
+      this.memory.abandon();
+    }
+  }
+
+  private *copy(): Task {
     const { log, from, to } = this;
     for (let offset = from; ;) {
       yield* this.commit();
       if (log.appendEndOffset >= to) break;
       offset = Math.max(offset, log.appendEndOffset);
       if (offset >= to) {
-        this.append([emptyBatch(this.context.ports, to - 1, this.plan.timeMs)]);
+        this.append(emptyBatch(this.context.ports, to - 1, this.plan.timeMs));
         continue;
       }
       const sources = this.sources.filter((source) => source.from <= offset && offset < source.to);
@@ -100,13 +122,17 @@ export class PartitionCopy {
     partition.completeFollowerFetches();
   }
 
-  /** Returns what the first source has at `offset`, and that source's end; null if none has anything. */
+  /** Returns what the first source has at `offset`, and that source's end; null if none has anything. The next read overwrites it. */
   private *read(sources: readonly Source[], offset: number): Task<(KeptRecords & { readonly to: number }) | null> {
     const { sourceId: topicId, kind } = this.plan;
     let failure: UndoError | null = null;
     for (const source of sources) {
       const readKept = { topicId, partition: this.partition.index, kind, offset };
-      const result = yield* attempt(this.context.ask(source.brokerId, { readKept }, "keptRecords"), UndoError);
+      const reading =
+        source.brokerId === this.partition.manager.nodeId
+          ? this.reader.read(readKept, kind, offset, this.memory)
+          : this.context.ask(source.brokerId, { readKept }, "keptRecords");
+      const result = yield* attempt(reading, UndoError);
       if (result instanceof UndoError) failure = result;
       else if (result.nextOffset > offset) return { ...result, to: source.to };
       this.sources = [...this.sources.filter((each) => each !== source), source];
@@ -116,32 +142,43 @@ export class PartitionCopy {
   }
 
   /** Returns the batches that continue the log, up to `end`. */
-  private select(records: Uint8Array, end: number): Uint8Array[] {
+  private select(records: Uint8Array, end: number): Uint8Array {
     const { log, context } = this;
-    return [...batchesIn(records)]
-      .filter((batch) => baseOffset(batch, 0) >= log.appendEndOffset && baseOffset(batch, 0) < end)
-      .flatMap((batch) => {
-        if (lastOffset(batch, 0) < this.to) return [batch];
-        return [cutBatch(context.ports, log.context.cursor, batch, this.to)];
-      });
+    let [from, to] = [0, 0];
+    for (; hasBatch(records, to) && baseOffset(records, to) < end; to += batchBytes(records, to)) {
+      const next = to + batchBytes(records, to);
+      if (baseOffset(records, to) < log.appendEndOffset) from = next;
+      else if (lastOffset(records, to) >= this.to) {
+        const last = cutBatch(context.ports, log.context.cursor, records.subarray(to, next), this.to);
+        return concatBytes([records.subarray(from, to), last]);
+      }
+    }
+    return records.subarray(from, to);
   }
 
-  private append(batches: readonly Uint8Array[]): void {
+  private append(batches: Uint8Array): void {
     const { partition, log } = this;
     this.requireLeading();
     if (partition.isr.length < partition.effectiveMinIsr)
       throw new UndoError(`partition ${partition.index} has fewer in-sync replicas than min.insync.replicas`);
-    if (!log.reserve.hasSpareRoom(batches.reduce((sum, { length }) => sum + length, 0))) {
+    if (!log.reserve.hasSpareRoom(batches.length)) {
       const message = `the disk of broker ${partition.manager.nodeId} has no room for both the kept and the restored records`;
       throw new UndoError(message, ErrorCode.KAFKA_STORAGE_ERROR);
     }
     const limit = Math.min(APPEND_BYTES, log.config.segmentBytes);
-    for (let at = 0; at < batches.length;) {
-      const group = [batches[at++]];
-      for (let bytes = group[0].length; at < batches.length && (bytes += batches[at].length) <= limit;)
-        group.push(batches[at++]);
-      const before = log.appendEndOffset;
-      const { error, message, recordCount: count, bytes } = log.appendRestored(concatBytes(group), this.leaderEpoch);
+    const { tail } = log.context;
+    for (let from = 0, to = 0; from < batches.length; from = to) {
+      do to += batchBytes(batches, to);
+      while (to < batches.length && to + batchBytes(batches, to) - from <= limit);
+      const [before, { keptCount }] = [log.appendEndOffset, tail];
+      const {
+        error,
+        message,
+        recordCount: count,
+        bytes,
+      } = log.appendRestored(batches.subarray(from, to), this.leaderEpoch);
+      // The log copies all but very large batches.
+      if (tail.keptCount !== keptCount) this.memory.abandon();
       if (error !== ErrorCode.NONE) throw new UndoError(`partition ${partition.index} rejects a batch: ${message}`);
       partition.onAppended(before, count, bytes);
     }
@@ -155,7 +192,7 @@ export class PartitionCopy {
     const later = this.plan.kind === "deleted" ? null : yield* this.findMarkers(open);
     const markers = open.map((producer) => later?.get(producer.producerId) ?? this.markerFor(producer));
     for (const [at, marker] of markers.entries()) setBaseOffset(marker, 0, log.appendEndOffset + at);
-    this.append(markers);
+    this.append(concatBytes(markers));
     yield* this.commit();
   }
 

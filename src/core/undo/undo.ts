@@ -147,7 +147,7 @@ export class Undo implements Coordinator {
     const plan = readNote(context.notes, "restoring", topicId);
     if (partition?.log == null || !partition.isLeader || plan === null)
       throw new UndoError(`broker ${context.replicas.nodeId} does not lead partition ${index}`);
-    const running = copies.get(partition) ?? { work: new PartitionCopy(context, partition, plan, to, sources) };
+    const running = copies.get(partition) ?? { work: new PartitionCopy(this, partition, plan, to, sources) };
     if (!copies.has(partition)) {
       copies.set(partition, running);
       const work = (): Work => ({ job: "undo", topic: partition.topic, partition: partition.index });
