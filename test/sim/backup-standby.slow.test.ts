@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { encodeManifest, type Manifest } from "../../src/admin/backup/manifest.ts";
 import { commitOffsets } from "../../src/admin/groups/groups.ts";
 import { ProducerTransaction } from "../../src/admin/records/producer-transaction.ts";
 import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
@@ -11,6 +12,7 @@ import { publish, StagedNode } from "../../src/backup/staging/staged-node.ts";
 import { followBackup } from "../../src/backup/standby/follow.ts";
 import { type PromoteOptions, promoteStandby } from "../../src/backup/standby/promote.ts";
 import { lastReportOf, Standby, savedStateOf } from "../../src/backup/standby/standby.ts";
+import { manifestName } from "../../src/backup/store.ts";
 import { parseScramArguments } from "../../src/runtime/process/scram-arguments.ts";
 import { sample } from "../support/variants.ts";
 import { COMPACTED, numbered, RoundsScene } from "./backup-rounds-scene.ts";
@@ -282,3 +284,31 @@ test("a promotion needs none of the earlier rounds that it has applied, and a wr
   context.mock.method(rounds.source, "take", () => Promise.reject(new Error("no cluster")));
   await assert.rejects(rounds.round(), /has ended/);
 });
+
+const GAPS: Record<string, readonly [Partial<Manifest>, RegExp]> = {
+  "a recorded loss": [{ losses: [{ id: 1, what: "the topic paid" }] }, /lacks the topic paid, which backup 1 had/],
+  "unread remote records": [
+    { missing: [{ topic: "orders", partition: 0, from: 0, to: 2, reason: "unreadable" }] },
+    /incomplete, because remote records could not be read/,
+  ],
+};
+
+for (const [gap, [recorded, message]] of Object.entries(GAPS)) {
+  test(`a restore point with ${gap} is promoted only with --allow-incomplete, like a restore`, async () => {
+    const rounds = await RoundsScene.start();
+    await rounds.base();
+    await rounds.base();
+    await rounds.round(true);
+    const manifest = await (await rounds.timeline()).rounds.repository.choose(2);
+    await rounds.store.put(manifestName(2), encodeManifest({ ...manifest, ...recorded }));
+    const machine = await newMachine(rounds);
+    const said: string[] = [];
+    const service = new Service(rounds.admin.runtime, (text) => said.push(text));
+    await rounds.do(() => followBackup(machine.site, service, () => service.stop()));
+    await assert.rejects(promote(rounds, machine), { message, advice: /--allow-incomplete/ });
+    assert.match(said.join(), /`promote` will need --allow-incomplete/);
+    assert.equal((await rounds.timeline()).head.mark, null);
+    await promote(rounds, machine, { allowIncomplete: true });
+    assert.notEqual((await rounds.timeline()).head.mark, null);
+  });
+}

@@ -109,13 +109,3 @@ function noMoment({ rounds }: Timeline, { at }: Choice): Failure {
   const text = `${rounds.repository.store.location} has no complete restore point${limit}.`;
   return new Failure(text, "`holdfast backup list` shows which times can be restored.");
 }
-
-/** Returns the error for an incomplete moment that the user has not accepted. */
-export function incompleteMoment({ spans }: Timeline, takenAt: number, flaw: string): Failure {
-  const complete = spans.findLast(({ isComplete }) => isComplete);
-  const other = complete === undefined ? "" : `, or the last complete one with --at ${momentText(complete.to)}`;
-  return new Failure(
-    `The restore point ${momentText(takenAt)} is incomplete, because ${flaw}. It may lack records and split transactions.`,
-    `Choose it with --allow-incomplete${other}.`,
-  );
-}

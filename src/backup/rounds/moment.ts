@@ -100,7 +100,8 @@ export class Moment extends Backup {
   }
 }
 
-function manifestOf({ round, base: { flaw: _flaw, ...base } }: Foundation): Manifest {
+/** Describes the restore point of a round as a backup. */
+export function manifestOf({ round, base: { flaw: _flaw, ...base } }: Pick<Foundation, "round" | "base">): Manifest {
   const saved = new Map(base.logs.map((log) => [keyOf(log), log.chunks]));
   const logs = round.logs.map(({ topic, topicId, partition, start, end, chunks: count }) => {
     const chunks = saved.get(keyOf({ topicId, partition })) ?? [];

@@ -1,4 +1,5 @@
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { gapsOf } from "../completeness.ts";
 import { Damage } from "../repository.ts";
 import { following, keyOfRound, momentText, type Round, type Stored } from "../rounds/round.ts";
 import type { Head } from "../rounds/round-store.ts";
@@ -97,7 +98,9 @@ async function approach(standby: Standby, round: Stored<Round>, service: Service
       "users",
       "The backup lacks the SCRAM users, so `promote` will need --add-scram or --allow-incomplete.",
     );
-  await standby.advance(round);
+  const { manifest } = await standby.advance(round);
+  const gaps = gapsOf(manifest, { addsUsers: true });
+  if (gaps.length > 0) service.warn("gaps", `${gaps.join(" ")} So \`promote\` will need --allow-incomplete.`);
   if (round.flaw === null) service.resolve("round", `Following from ${momentText(round.takenAt)} on.`);
   return true;
 }

@@ -7,9 +7,11 @@ import type { InitialVoters } from "../../core/server/format.ts";
 import { makeDurableDirectory } from "../../core/storage/directories/durable-directory.ts";
 import { readMetaProperties } from "../../core/storage/directories/meta-properties.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { requireComplete } from "../completeness.ts";
 import { Damage } from "../repository.ts";
 import { requireNoData } from "../restore.ts";
-import { type Choice, chosenRound, incompleteMoment } from "../rounds/choice.ts";
+import { type Choice, chosenRound } from "../rounds/choice.ts";
+import { manifestOf } from "../rounds/moment.ts";
 import { keyOfRound, momentText, type Round, type Stored } from "../rounds/round.ts";
 import { Timeline } from "../rounds/timeline.ts";
 import type { Service } from "../service.ts";
@@ -65,7 +67,7 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     // A promotion that is refused leaves `follow` running.
     if (saved?.isFinished !== true) {
       const reached = saved?.reached ?? null;
-      const round = await (mark === null ? chooseMoment(timeline, options, reached) : rounds.promoted(mark));
+      const round = await (mark === null ? chooseMoment(site, timeline, options, reached) : rounds.promoted(mark));
       review.judge((await foundationFor(site, reached, round)).image);
       await review.compareWith(promoted, options.force !== true);
       if (mark === null && options.force !== true) await requireSilence(timeline, service);
@@ -84,7 +86,7 @@ export async function promoteStandby(site: Site, service: Service, options: Prom
     }
     const standby = await Standby.open(site);
     standby.onImage = (image) => review.judge(image);
-    const agreed = mark ?? (await endBackup(standby, timeline, options));
+    const agreed = mark ?? (await endBackup(site, standby, timeline, options));
     if (options.at !== undefined && agreed.takenAt > options.at) {
       const text = `Another node has promoted the restore point ${momentText(agreed.takenAt)}, which is after --at.`;
       throw new Failure(text, "Leave out --at, or use `holdfast backup restore --at` on all nodes.");
@@ -130,6 +132,7 @@ function createDirectory({ ports: { disk }, restrict }: Site, directory: string)
 }
 
 async function chooseMoment(
+  site: Site,
   timeline: Timeline,
   options: PromoteOptions,
   reached: Standby["reached"],
@@ -142,13 +145,10 @@ async function chooseMoment(
       `Use a backup location that has them. --at ${momentText(round.takenAt)} discards the standby's later records, so copy its directories first.`,
     );
   }
-  if (round.flaw !== null && options.allowIncomplete !== true)
-    throw incompleteMoment(timeline, round.takenAt, round.flaw);
-  if (round.lacksUsers && options.allowIncomplete !== true && (options.users ?? []).length === 0)
-    throw new Failure(
-      `The restore point ${momentText(round.takenAt)} lacks the SCRAM users, so none of them could log in.`,
-      "Give all nodes the same --add-scram for an administrator, or add --allow-incomplete.",
-    );
+  if (options.allowIncomplete !== true) {
+    const manifest = manifestOf(await foundationFor(site, reached, round));
+    requireComplete(timeline, manifest, round.number, { addsUsers: (options.users ?? []).length > 0 });
+  }
   return round;
 }
 
@@ -182,11 +182,11 @@ async function takeOver(site: Site, directory: string, service: Service): Promis
 }
 
 /** Returns the end mark, which is another node's if that was faster. */
-async function endBackup(standby: Standby, first: Timeline, options: PromoteOptions): Promise<Promotion> {
+async function endBackup(site: Site, standby: Standby, first: Timeline, options: PromoteOptions): Promise<Promotion> {
   const { rounds } = first;
   const timeline = await Timeline.read(rounds.repository);
   if (timeline.head.mark !== null) return timeline.head.mark;
-  const round = await chooseMoment(timeline, options, standby.reached);
+  const round = await chooseMoment(site, timeline, options, standby.reached);
   // The mark is final, so it must name a moment that can be read.
   await standby.advance(round);
   const force = options.force === true;

@@ -1,5 +1,6 @@
 import { reportBackup } from "../../admin/backup/backup-report.ts";
 import { flawOf, lacks, type Manifest } from "../../admin/backup/manifest.ts";
+import { incompleteText } from "../../backup/completeness.ts";
 import { DAMAGE_ADVICE, type Damage } from "../../backup/repository.ts";
 import { lossesIn } from "../../backup/rotation.ts";
 import { distinct, Presence, presentMoments } from "../../backup/rounds/presence.ts";
@@ -13,7 +14,7 @@ import { type CommonOptions, withAdmin } from "../with-admin.ts";
 import { type ReadOptions, timelineOf, withChosen } from "./chosen.ts";
 import { openStore } from "./open-store.ts";
 import { progress } from "./progress.ts";
-import { describe, incompleteText, promotedText, removalText, summaryOf, warnOfGaps } from "./report.ts";
+import { describe, promotedText, removalText, summaryOf, warnOfGaps } from "./report.ts";
 import { chooseSource, type SourceOptions } from "./source.ts";
 
 export interface CreateOptions extends CommonOptions, SourceOptions {

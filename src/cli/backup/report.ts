@@ -1,16 +1,11 @@
 import { flawOf, type Manifest, type MissingRecords, objectsOf, sizeOf } from "../../admin/backup/manifest.ts";
+import { type Gaps, gapTexts, incompleteText, lossTexts } from "../../backup/completeness.ts";
 import type { NewCluster } from "../../backup/new-cluster.ts";
 import type { Removal } from "../../backup/repository-writer.ts";
 import { momentText, type Round } from "../../backup/rounds/round.ts";
 import { formatBytes } from "../../console/units.ts";
-import { countOffsets, offsetsText } from "../../core/base/offset-ranges.ts";
-import { nameOf } from "../../core/base/topic-partition.ts";
 import { isInternalTopic } from "../../core/metadata/coordinator-types.ts";
 import { counted, note } from "../output/output.ts";
-
-const MAX_NAMED_PARTITIONS = 10;
-
-type Gaps = Pick<Manifest, "lacksUsers" | "missing">;
 
 interface Summary extends Pick<Manifest, "id" | "takenAt" | "clusterId" | "lacksUsers"> {
   readonly topics: number;
@@ -42,27 +37,17 @@ export function describe(manifest: Manifest, round = 0): string {
   return `backup ${id} of ${momentText(takenAt)} (${counted(topics, "topic")}, ${formatBytes(bytes)})`;
 }
 
-export function incompleteText(manifest: Manifest, round = 0): string {
-  const subject = round > 0 ? `The restore point ${momentText(manifest.takenAt)}` : `Backup ${manifest.id}`;
-  return `${subject} is incomplete, because ${flawOf(manifest)}.`;
-}
-
 /** Prints what the cluster had and a backup lacks. */
 export function warnOfGaps(manifest: Gaps): void {
   for (const text of gapTexts(manifest)) note(text);
 }
 
-export function gapTexts({ lacksUsers, missing = [] }: Gaps): string[] {
-  const users = lacksUsers
-    ? [
-        "The backup lacks the SCRAM users. A cluster that allows everyone by default gives them only to its super.users.",
-      ]
-    : [];
-  if (missing.length === 0) return users;
-  const named = missing.slice(0, MAX_NAMED_PARTITIONS).map((each) => `${nameOf(each)} (${offsetsText([each])})`);
-  const more = missing.length > named.length ? ` and ${counted(missing.length - named.length, "more partition")}` : "";
-  const total = counted(countOffsets(missing), "offset");
-  return [...users, `The backup lacks ${total} from the remote store: ${named.join(", ")}${more}.`];
+/** Prints all that a new cluster lacks. */
+export function warnOfIncomplete(manifest: Manifest, round: number): void {
+  warnOfGaps(manifest);
+  if (manifest.flaw !== undefined)
+    note(`${incompleteText(manifest, round)} It may lack records and split transactions.`);
+  for (const text of lossTexts(manifest)) note(text);
 }
 
 /** Returns null if nothing was removed. */

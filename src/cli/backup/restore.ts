@@ -1,6 +1,7 @@
-import { flawOf, type Manifest } from "../../admin/backup/manifest.ts";
+import type { Manifest } from "../../admin/backup/manifest.ts";
 import type { Backup } from "../../backup/backup.ts";
-import { type Choice, incompleteMoment } from "../../backup/rounds/choice.ts";
+import { isComplete, type Needs, requireComplete } from "../../backup/completeness.ts";
+import type { Choice } from "../../backup/rounds/choice.ts";
 import { momentText } from "../../backup/rounds/round.ts";
 import type { Timeline } from "../../backup/rounds/timeline.ts";
 import { formatDuration } from "../../console/units.ts";
@@ -11,7 +12,7 @@ import { note, print, printJson } from "../output/output.ts";
 import { HOLD_SET } from "../retention/notices.ts";
 import { type ReadOptions, timelineOf, withChosen } from "./chosen.ts";
 import { otherNodesAdvice, otherNodesOptions, upCommand } from "./next-steps.ts";
-import { clusterSummary, describe, gapTexts, incompleteText, promotedText, summaryOf, warnOfGaps } from "./report.ts";
+import { clusterSummary, describe, promotedText, summaryOf, warnOfIncomplete } from "./report.ts";
 import { chooseTarget, type TargetOptions } from "./target.ts";
 
 /** Distance between --at and the moment that needs no mention, in ms. */
@@ -30,7 +31,7 @@ export async function restore(directory: string, options: RestoreOptions): Promi
     async (backup) => {
       requirePast(backup, options);
       if (backup.manifest.isBase) timeline.requireNoOutage(backup.manifest.takenAt, options.at);
-      if (!options.allowIncomplete) requireComplete(timeline, backup, options);
+      if (!options.allowIncomplete) requireComplete(timeline, backup.manifest, backup.round, needsOf(options));
       announce(timeline, backup, options);
       return [backup, await target.write(backup)] as const;
     },
@@ -58,19 +59,15 @@ export async function restore(directory: string, options: RestoreOptions): Promi
       print(withCommandPrefix(text));
     }
   }
-  warnOfGaps(manifest);
-  if (manifest.flaw !== undefined)
-    note(`${incompleteText(manifest, round)} It may lack records and split transactions.`);
-  for (const text of lossTexts(manifest)) note(text);
+  warnOfIncomplete(manifest, round);
   note(HOLD_SET);
 }
 
 /** Returns the options that select the same records, whatever is backed up later. */
 function sameChoice(manifest: Manifest, round: number, options: RestoreOptions): string[] {
-  const isComplete = flawOf(manifest) === null && gapsOf(manifest, options).length === 0;
   return [
     ...(round === 0 ? ["--id", String(manifest.id)] : ["--at", momentText(manifest.takenAt)]),
-    ...(isComplete ? [] : ["--allow-incomplete"]),
+    ...(isComplete(manifest, needsOf(options)) ? [] : ["--allow-incomplete"]),
     ...(options.topic ?? []).flatMap((name) => ["--topic", name]),
   ];
 }
@@ -93,20 +90,6 @@ function requirePast({ manifest }: Backup, { at }: Choice): void {
   );
 }
 
-function requireComplete(timeline: Timeline, { manifest, round }: Backup, options: RestoreOptions): void {
-  const flaw = flawOf(manifest);
-  if (flaw !== null && round > 0) throw incompleteMoment(timeline, manifest.takenAt, flaw);
-  const problems = [...(flaw === null ? [] : [incompleteText(manifest)]), ...gapsOf(manifest, options)];
-  if (problems.length === 0) return;
-  throw new Failure(problems.join("\n"), "Add --allow-incomplete, or choose another one from `holdfast backup list`.");
-}
-
-/** Returns a sentence for each thing that the cluster had, and that this restore would lack. */
-function gapsOf(manifest: Manifest, { addScram = [], topic = [] }: RestoreOptions): string[] {
-  const missing = (manifest.missing ?? []).filter((each) => topic.length === 0 || topic.includes(each.topic));
-  return [...gapTexts({ missing, lacksUsers: manifest.lacksUsers && addScram.length === 0 }), ...lossTexts(manifest)];
-}
-
-function lossTexts({ losses = [] }: Manifest): string[] {
-  return losses.map(({ what, id }) => `This backup lacks ${what}, which backup ${id} had.`);
+function needsOf({ topic, addScram = [] }: RestoreOptions): Needs {
+  return { topics: topic, addsUsers: addScram.length > 0 };
 }

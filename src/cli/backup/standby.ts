@@ -1,7 +1,9 @@
 import { THIS_PROCESS } from "../../admin/client/this-process.ts";
+import { isComplete } from "../../backup/completeness.ts";
 import type { NewCluster } from "../../backup/new-cluster.ts";
 import { Repository } from "../../backup/repository.ts";
 import { asDiskFailure, filePorts, layoutOf, restrict, withEmptyDirectories } from "../../backup/restore.ts";
+import { manifestOf } from "../../backup/rounds/moment.ts";
 import { MomentAge } from "../../backup/rounds/moment-age.ts";
 import { momentText } from "../../backup/rounds/round.ts";
 import { RoundStore } from "../../backup/rounds/round-store.ts";
@@ -24,7 +26,7 @@ import { NOMINAL_MEMORY_BYTES, untilSignal } from "./long-running.ts";
 import { otherNodesAdvice, otherNodesOptions } from "./next-steps.ts";
 import { openStore } from "./open-store.ts";
 import { progress } from "./progress.ts";
-import { clusterSummary, roundSummary, warnOfGaps } from "./report.ts";
+import { clusterSummary, roundSummary, warnOfIncomplete } from "./report.ts";
 import { type StandbyState, serveMetrics } from "./standby-metrics.ts";
 import { asUsage, namesNode, newNodeOf, type TargetOptions } from "./target.ts";
 
@@ -83,7 +85,13 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
   const round = await site.rounds.promoted(mark);
   const { restoredClusterId, takenAt } = mark;
   const isPlanned = round.nextMs === null && mark.number === round.number + 1;
-  const choice = mark.isUnstored ? ["--at", momentText(takenAt)] : [];
+  // A promotion that is only repeated must not fail because this manifest has since been lost.
+  const base = await site.rounds.repository.manifest(round.chain.base);
+  const manifest = base && manifestOf({ round, base });
+  const isWhole = (addsUsers: boolean): boolean => manifest !== null && isComplete(manifest, { addsUsers });
+  const choice = mark.isUnstored
+    ? ["--at", momentText(takenAt), ...(isWhole(users.length > 0) ? [] : ["--allow-incomplete"])]
+    : [];
   if (options.json)
     printJson({
       ...roundSummary(round),
@@ -99,7 +107,7 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
       `Promoted node ${node.nodeId} to the restore point ${momentText(takenAt)} (${formatDuration(wallMs() - takenAt)} ago).`,
     );
     print(
-      isPlanned && round.flaw === null
+      isPlanned && isWhole(true)
         ? "The backup was stopped at that restore point. Nothing is lost if the clients had stopped before it."
         : "Everything that the old cluster accepted after that restore point is lost, and the transactions that were open are aborted.",
     );
@@ -111,8 +119,7 @@ export async function promote(place: string, options: PromoteOptions): Promise<v
     note(
       `${place} was too full to record the promotion, so the backup has not ended. Stop \`holdfast backup run\` yourself, and give all nodes ${choice.join(" ")}. A node that has never followed must run \`holdfast backup follow\` first.`,
     );
-  if (round.flaw !== null) note(`The restore point may lack records and split transactions, because ${round.flaw}.`);
-  warnOfGaps(round);
+  if (manifest !== null) warnOfIncomplete(manifest, round.number);
   note(HOLD_SET);
 }
 
