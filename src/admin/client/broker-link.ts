@@ -80,7 +80,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     this.address = address;
     this.clientId = clientId;
     this.throttle = new Throttle(runtime, this.name);
-    const peer = { ...address, clientId, maxResponseBytes: MAX_RESPONSE_BYTES };
+    const peer = { ...address, clientId, maxResponseBytes: MAX_RESPONSE_BYTES, keepsResponses: true };
     this.session = new Session<PendingRequest>(runtime.network, peer, this);
     this.opened = this.open(timeoutMs);
     // Callers that await `opened` receive the error, so it must not count as an unhandled

@@ -43,6 +43,8 @@ export interface Peer {
   readonly clientId: string;
   /** Maximum size of a response, in bytes. */
   readonly maxResponseBytes: number;
+  /** Whether large responses get memory of their own. The owner must then not call `recycle`. */
+  readonly keepsResponses?: boolean;
 }
 
 /**
@@ -60,6 +62,7 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
   readonly pending = new Map<number, R>();
   private readonly owner: SessionOwner<R>;
   private readonly clientId: string;
+  private readonly keepsResponses: boolean;
   private readonly reader: FrameReader;
   private readonly connection: Connection;
   private versions: Map<number, { min: number; max: number }> | null = null;
@@ -69,6 +72,7 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
   constructor(network: Network, peer: Peer, owner: SessionOwner<R>) {
     this.owner = owner;
     this.clientId = peer.clientId;
+    this.keepsResponses = peer.keepsResponses === true;
     this.reader = new FrameReader(peer.maxResponseBytes);
     this.connection = network.connect(peer.host, peer.port, this);
   }
@@ -147,7 +151,7 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
       let body: unknown;
       try {
         const frame = this.reader.next();
-        if (frame === null) return;
+        if (frame === null) break;
         const id = frame.length >= 4 ? readInt32(frame, 0) : -1;
         request = this.pending.get(id);
         if (request === undefined) throw new ProtocolError("the response matches no request");
@@ -160,6 +164,10 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
       }
       this.owner.onResponse(this, request, body);
     }
+    const { bufferedBytes, unfinishedBytes } = this.reader;
+    if (!this.keepsResponses || this.isClosed || unfinishedBytes === 0) return;
+    const memory = this.connection.makeRoom?.(bufferedBytes, unfinishedBytes - bufferedBytes);
+    if (memory) this.reader.moveTo(memory);
   }
 
   onDrain(): void {}

@@ -91,6 +91,12 @@ export interface Connection {
    */
   recycle?(isUnused: boolean): void;
   /**
+   * Returns `headBytes` of new memory, directly behind which the next `restBytes` will be received; null if that is not
+   * possible. The receiver of a large message moves its beginning there, and so need not copy the rest. It calls this
+   * within `onData`, and never if it uses `recycle`.
+   */
+  makeRoom?(headBytes: number, restBytes: number): Uint8Array | null;
+  /**
    * Frees the whole buffer of `bytes` immediately instead of leaving it to the garbage collector.
    * The buffer must not be used afterwards.
    */

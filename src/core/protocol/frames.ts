@@ -255,6 +255,12 @@ export class FrameReader {
     for (let i = 0; i < pieces.length; i++) this.push(i === 0 ? pieces[i].subarray(at) : pieces[i]);
   }
 
+  /** Moves the buffered bytes into `memory`, which has their length. */
+  moveTo(memory: Uint8Array): void {
+    memory.set(this.takeBytes(this.buffered));
+    this.push(memory);
+  }
+
   /**
    * Discards all received data. Returns the buffer that `gather` created, or null if there is none.
    */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { createConnection, createServer, type Socket } from "node:net";
 import { test } from "node:test";
 import { nodeConfigOf } from "../../core/config/node-config-from.ts";
@@ -9,6 +10,7 @@ import type {
   NetworkError,
   NetworkListener,
 } from "../../core/ports/index.ts";
+import { FrameReader } from "../../core/protocol/frames.ts";
 import { NodeClock } from "../time/clock.ts";
 import { NodeLoop } from "../time/loop.ts";
 import { NodeTimers } from "../time/timers.ts";
@@ -240,6 +242,31 @@ test("responses of several megabytes are received in the same two buffers", asyn
   client.connection?.destroy();
   await server.waitUntil(() => server.closed);
   assert.equal(new Set(client.pieces.map(({ buffer }) => buffer)).size, 2);
+});
+
+test("a large message that its receiver has made room for arrives whole in that memory", async () => {
+  const { client, server } = await pair();
+  const messages = [3_000_000, 10, 700_000, 1_500_000].map((bytes) => randomBytes(bytes));
+  const reader = new FrameReader(3_000_000);
+  const frames: Uint8Array[] = [];
+  const rooms = new Set<ArrayBufferLike>();
+  client.onBytes = (piece) => {
+    reader.push(piece);
+    for (let frame = reader.next(); frame !== null; frame = reader.next()) frames.push(frame);
+    const { bufferedBytes, unfinishedBytes } = reader;
+    const room = client.connection?.makeRoom?.(bufferedBytes, unfinishedBytes - bufferedBytes);
+    if (!room) return;
+    rooms.add(room.buffer);
+    reader.moveTo(room);
+  };
+  server.connection?.send(
+    messages.flatMap((each) => [Buffer.from(each.length.toString(16).padStart(8, "0"), "hex"), each]),
+  );
+  await client.waitUntil(() => client.bytes === messages.reduce((sum, { length }) => sum + 4 + length, 0));
+  client.connection?.destroy();
+  await server.waitUntil(() => server.closed);
+  assert.ok(messages.every((each, at) => each.equals(frames[at])));
+  assert.ok(frames.every(({ buffer, length }) => length < 100 || rooms.has(buffer)));
 });
 
 test("connecting to a closed port fails with an error code, whether by address or by host name", async () => {

@@ -158,6 +158,16 @@ export class SocketReader {
     if (!isOwnBufferRetained) this.previousBuffer = ownBuffer;
   }
 
+  /** See `Connection.makeRoom`. */
+  makeRoom(headBytes: number, restBytes: number): Uint8Array | null {
+    // A message that ends in the current buffer, or soon after it, is not worth a buffer of its own.
+    if (!this.hasOwnBuffer || restBytes <= this.buffer.length || restBytes < MIN_REMAINING_BYTES) return null;
+    const memory = allocate(headBytes + restBytes + MIN_REMAINING_BYTES);
+    this.ownBufferReads = 0;
+    this.buffer = this.next = memory.subarray(headBytes);
+    return memory.subarray(0, headBytes);
+  }
+
   private startOwnBuffer(): void {
     this.ownBufferReads = 0;
     this.readInto(allocate(OWN_BUFFER_BYTES));

@@ -127,6 +127,10 @@ export class SocketConnection implements Connection, TurnTask, TimerTask, PacedW
     this.reader.recycle(isUnused && this.isReceiving);
   }
 
+  makeRoom(headBytes: number, restBytes: number): Uint8Array | null {
+    return this.isReceiving ? this.reader.makeRoom(headBytes, restBytes) : null;
+  }
+
   prioritize(): void {
     this.hasPriority = true;
   }

@@ -104,6 +104,10 @@ export class LoginConnection implements Connection, ConnectionHandler {
     this.socket.resume();
   }
 
+  makeRoom(headBytes: number, restBytes: number): Uint8Array | null {
+    return (this.splitter === null && this.socket.makeRoom?.(headBytes, restBytes)) || null;
+  }
+
   recycle(isUnused: boolean): void {
     // The splitter may still hold slices of the receive buffer without the receiver knowing, so the
     // buffer cannot be reused.
