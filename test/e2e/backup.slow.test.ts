@@ -148,12 +148,13 @@ test("a key survives if compaction replaces it with a record beyond the cut", as
 test("a key stays deleted if compaction removes its tombstone after the backup has read its value", async (context) => {
   const { cluster, admin } = await start(context, { topics: [{ name: "users", configs: COMPACTED }] });
   await cluster.produce("users", [{ key: "gone", value: "old" }]);
-  for (const value of large(60)) await cluster.produce("users", [{ key: "other", value }]);
+  // The backup stores its first 4 MiB when it has fetched at most 8 MiB.
+  for (const value of large(90)) await cluster.produce("users", [{ key: "other", value }]);
   await cluster.produce("users", [{ key: "gone", value: null }]);
   const store = new MemoryStore();
   store.interject(() => cluster.advance({ days: 2 }));
   await createBackup(admin, store);
-  assert.deepEqual(await contents((await restore(context, store)).cluster, "users"), ["0@60 other=59"]);
+  assert.deepEqual(await contents((await restore(context, store)).cluster, "users"), ["0@90 other=89"]);
 });
 
 test("a backup follows retention and a recreated topic, and no position is beyond the records", async (context) => {

@@ -13,7 +13,6 @@ export const CHUNK_BYTES = 4 * 1024 * 1024;
 const SMALL_CHUNK_BYTES = 64 * 1024;
 /** So are this many last chunks if they fit into one. */
 const MERGED_CHUNKS = 8;
-const FETCH_BYTES = 512 * 1024;
 
 /** The resources that the copies of all logs share. */
 export interface CopyContext {
@@ -259,7 +258,7 @@ export class LogCopy {
     };
     for (let isDone = end >= log.highWatermark; !isDone;) {
       const from = end;
-      for (const batch of await this.fetch(log, from, FETCH_BYTES)) {
+      for (const batch of await this.fetch(log, from, CHUNK_BYTES)) {
         const first = baseOffset(batch, 0);
         const next = lastOffset(batch, 0) + 1;
         if (first > end || recordCount(batch, 0) < next - first) this.hasGaps = true;

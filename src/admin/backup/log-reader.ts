@@ -89,7 +89,7 @@ export class LogReader {
     return async (positions) => {
       try {
         link ??= await this.admin.broker(leader);
-        const responseOf = await request(link, positions, SHARED_FETCH_BYTES);
+        const responseOf = await request(link, positions, SHARED_FETCH_BYTES, PARTITION_BYTES);
         return (log) => {
           const { errorCode, records } = responseOf(log);
           const what = `${nameOf(log)} could not be read`;
@@ -116,9 +116,9 @@ async function request(
   link: BrokerLink,
   positions: readonly Position[],
   maxBytes: number,
+  partitionMaxBytes = maxBytes,
 ): Promise<(log: CutLog) => { errorCode: number; records: Uint8Array }> {
   const { isForeign } = positions[0].log;
-  const partitionMaxBytes = Math.min(maxBytes, PARTITION_BYTES);
   const topics = [...Map.groupBy(positions, ({ log }) => log.topicId)].map(([topicId, own]) => ({
     ...(isForeign ? { topic: own[0].log.topic } : { topicId }),
     partitions: own.map(({ log, offset: fetchOffset }) => ({

@@ -21,7 +21,9 @@ export async function replaceFileDurably(
     await rm(temporary, { force: true });
     const file = await open(temporary, "w", mode);
     try {
-      await file.writeFile(text);
+      // The handle's `writeFile` would take a turn of the event loop for each 512 KiB.
+      const bytes = typeof text === "string" ? Buffer.from(text) : text;
+      for (let at = 0; at < bytes.length;) at += (await file.write(bytes, at)).bytesWritten;
       await file.datasync();
     } finally {
       await file.close();
