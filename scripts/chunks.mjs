@@ -19,6 +19,10 @@ const USE_CASES = {
   registry: ["registry/server"],
   codecs: ["schemas/codec"],
   protocol: ["core/protocol/index"],
+  backup: [
+    ...["cli/backup/command", "cli/backup/actions", "backup/create", "cli/backup/restore", "backup/restore"],
+    ...["runtime/process/properties-file", "runtime/process/initial-voters"],
+  ],
 };
 
 /**
@@ -41,6 +45,12 @@ const EVERYDAY = {
   ],
 };
 
+/** Further commands that become scripts. They split no file of the everyday commands. */
+const REPAIRS = {
+  letters: ["cli/dead-letters/command", "cli/dead-letters/actions"],
+  undo: ["cli/undo/command", "cli/undo/actions"],
+};
+
 /**
  * The other use cases share the modules of `Holdfast.start()` in over thirty combinations. To save
  * files, each of these modules goes into the file of the first use case in this list that needs it.
@@ -61,7 +71,7 @@ export function chunkGroups(root, entries) {
     .filter((module) => !closure([path(module)]).has(path("core/server/node")));
   /** Names of the use cases that need each module. */
   const useCasesByModule = new Map();
-  for (const [use, modules] of Object.entries({ ...EVERYDAY, ...USE_CASES, commands }))
+  for (const [use, modules] of Object.entries({ ...EVERYDAY, ...REPAIRS, ...USE_CASES, commands }))
     for (const module of closure(modules.map(path)))
       useCasesByModule.set(module, [...(useCasesByModule.get(module) ?? []), use]);
   // Each entry point gets its own file. In a shared file, it would gain extra exports or be run by
@@ -87,7 +97,7 @@ export function programGroups(root) {
  * takes the dependencies of its modules, so more widely used modules must have a higher priority.
  */
 function chunkFor(useCases) {
-  if (useCases.some((each) => each in EVERYDAY)) return everydayChunkFor(useCases);
+  if (useCases.some((each) => each in EVERYDAY || each in REPAIRS)) return everydayChunkFor(useCases);
   if (!useCases.includes("library") && !useCases.includes("embedded"))
     return { name: useCases.join("-"), priority: useCases.length };
   const first = START_FILES.findIndex((each) => useCases.includes(each));
@@ -109,7 +119,11 @@ function everydayChunkFor(useCases) {
   if (has("help", "serve")) return isInLibrary || has("console") ? chunk("base", 0) : chunk("help", 1);
   if (has("protocol")) return has("up") ? chunk("up-protocol", 2) : chunk("protocol", 3);
   const users = has("topics") ? ["topics"] : ["logins", "records", "reports"].filter((each) => has(each));
-  const [name, rank] = [users.join("-"), has("topics") ? 10 : 50 - 10 * users.length];
+  const repairs = Object.keys(REPAIRS).filter((each) => has(each));
+  const [name, rank] =
+    users.length === 0
+      ? [repairs.join("-"), 80 - 10 * repairs.length]
+      : [users.join("-"), has("topics") ? 10 : 50 - 10 * users.length];
   if (has("up")) return chunk(`${name}-up`, rank);
   if (isInLibrary) return chunk(`${name}-library`, rank + 1);
   return has("console") ? chunk(`${name}-console`, rank + 2) : chunk(name, rank + 3);
