@@ -114,6 +114,14 @@ test("docs/contents.md, which is the site's navigation, has every page", () => {
   );
 });
 
+test("pages for users state their facts in place, without links to decisions", () => {
+  const forContributors = /^(CONTRIBUTING\.md|docs\/(architecture\.md|development\/|decisions\/))/;
+  assert.deepEqual(
+    documents.filter((path) => !forContributors.test(path) && /\]\([^)]*decisions\/\d/.test(read(path))),
+    [],
+  );
+});
+
 test("prose is wrapped at 120 columns", () => {
   const generated = /\/(configuration|protocol|embedded-api|README)\.md$/;
   const long = documents
