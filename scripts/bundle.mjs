@@ -97,6 +97,14 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
         load: (id) => (id === EMPTY ? "export default {};" : null),
       },
       {
+        // The parser reads two variables for debugging at each token, which takes a fifth of its time.
+        name: "yaml-without-debugging",
+        transform(code, id) {
+          if (!/node_modules[\\/]yaml[\\/]/.test(id)) return null;
+          return { code: code.replace(/\w+\.env\.LOG_(TOKENS|STREAM)/g, "false"), map: null };
+        },
+      },
+      {
         name: "scripts",
         renderChunk(code, chunk) {
           return isLibrary ? { code: linkScripts(code, this.parse(code), chunk), map: null } : null;

@@ -1,6 +1,16 @@
 // Reads and writes seed files in YAML, and finds the lines of values, also in JSON.
 
-import { Document, isCollection, isMap, isNode, isScalar, LineCounter, parseDocument, visit } from "yaml";
+import {
+  Document,
+  isCollection,
+  isMap,
+  isNode,
+  isScalar,
+  LineCounter,
+  parseDocument,
+  type ScalarTag,
+  type Tags,
+} from "yaml";
 import { messageOf } from "../../runtime/failure.ts";
 import { isJson } from "../../schemas/json-text.ts";
 import { HoldfastError } from "../error.ts";
@@ -8,10 +18,18 @@ import type { Place } from "./seed-places.ts";
 
 const OPTIONS = { merge: true, stringKeys: true, prettyErrors: false } as const;
 
+/** Makes numbers keep their digits. What JSON does not spell as a number, such as 007, stays text. */
+function withExactNumbers(tags: Tags): Tags {
+  const resolve = (source: string): unknown => (isJson(source) ? JSON.rawJSON(source) : source);
+  return tags.map((each) =>
+    typeof each === "object" && /:(int|float)$/.test(each.tag) ? { ...(each as ScalarTag), resolve } : each,
+  );
+}
+
 /** Converts YAML to JSON, in which numbers keep their digits. Its error has no excerpt, which could show a password. */
 export function yamlToJson(text: string): string {
   const lineCounter = new LineCounter();
-  const document = parseDocument(text, { ...OPTIONS, lineCounter });
+  const document = parseDocument(text, { ...OPTIONS, customTags: withExactNumbers, lineCounter });
   const [problem] = [...document.errors, ...document.warnings];
   if (problem !== undefined) {
     const { line, col } = lineCounter.linePos(problem.pos[0]);
@@ -21,13 +39,6 @@ export function yamlToJson(text: string): string {
       `invalid YAML at line ${line}, column ${col} (${kind}). Check the indentation, brackets and quotes up to there.`,
     );
   }
-  visit(document, {
-    Scalar(_, node) {
-      // What JSON does not spell as a number, such as 007, stays text.
-      const { value, source = "" } = node;
-      if (typeof value === "number") node.value = isJson(source) ? JSON.rawJSON(source) : source;
-    },
-  });
   try {
     return JSON.stringify(document.toJS({ maxAliasCount: 100_000 }));
   } catch (error) {
