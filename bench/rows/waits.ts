@@ -3,6 +3,7 @@ import { compareCopies } from "../waits/copies.ts";
 import { compareResends, POLICIES } from "../waits/dead-letters.ts";
 import { compareHandshakes } from "../waits/handshakes.ts";
 import { compareSchemas, FORMATS } from "../waits/schemas.ts";
+import { compareBindings, LANGUAGES } from "../waits/wait-for.ts";
 import type { Comparisons } from "../waits/workbench.ts";
 import type { Row, Rows } from "./row.ts";
 
@@ -44,6 +45,7 @@ function comparedRow(
 }
 
 const SCHEMA_TASKS = ["produce", "validation", "consume"].flatMap((task) => FORMATS.map((each) => `${task}, ${each}`));
+const BINDING_TASKS = ["waitFor", "produce", "records"].flatMap((task) => LANGUAGES.map((each) => `${task}, ${each}`));
 const RESENDS = POLICIES.map((policy) => `dlq resend, ${policy}`);
 
 /** The processor time of what a user waits for, beside the least that could do the job. They need bash and kcat. */
@@ -52,5 +54,6 @@ export const WAITS: Rows = {
   schemas: comparedRow([...SCHEMA_TASKS, "produce, Avro from CSV"], [10_000, 100_000], 1.5, compareSchemas),
   resends: comparedRow(RESENDS, [2000, 20_000], 8, compareResends),
   copies: comparedRow(["backup create", "backup restore", "undo restore"], [40_000, 400_000], 4, compareCopies),
+  "wait-for": comparedRow(BINDING_TASKS, [10_000, 100_000], 2, compareBindings),
   handshakes: comparedRow(["a TLS handshake"], [200, 2000], 1.5, compareHandshakes),
 };

@@ -1,0 +1,7 @@
+module calls
+
+go 1.27.0
+
+require holdfast v0.0.0
+
+replace holdfast => ../../../bindings/go
