@@ -75,7 +75,7 @@ func (c Client) RecordsWithHeaders(topic string, options ...Fields) []RecordWith
 func (c Client) WaitForRecord(topic string, where func(Record) bool, options ...Fields) Record {
 	c.t.Helper()
 	var found wireRecord
-	params := Fields{"event": "record", "topic": topic, "where": where != nil}
+	params := Fields{"event": "record", "topic": topic, "where": whereParam(where)}
 	c.check(c.call(c.ctx, "waitFor", merged(params, merged(options...)), &found, where))
 	return found.decode()
 }
@@ -84,13 +84,20 @@ func (c Client) WaitForRecord(topic string, where func(Record) bool, options ...
 func (c Client) WaitForRecords(topic string, count int, where func(Record) bool, options ...Fields) []Record {
 	c.t.Helper()
 	var found []wireRecord
-	params := Fields{"event": "records", "topic": topic, "count": count, "where": where != nil}
+	params := Fields{"event": "records", "topic": topic, "count": count, "where": whereParam(where)}
 	c.check(c.call(c.ctx, "waitFor", merged(params, merged(options...)), &found, where))
 	records := make([]Record, len(found))
 	for i, each := range found {
 		records[i] = each.decode()
 	}
 	return records
+}
+
+func whereParam(where func(Record) bool) any {
+	if where == nil {
+		return false
+	}
+	return "batch"
 }
 
 // WaitFor waits for the condition "caught-up", "group", "leader", "isr" or "hw".

@@ -31,19 +31,40 @@ type Error struct {
 
 func (e *Error) Error() string { return "holdfast: " + e.Message }
 
-// message is a response, or a request to test a record.
+// message is a response, or a request to test records.
 type message struct {
 	ID     json.RawMessage
 	Method string
 	Params struct {
 		Request json.RawMessage
-		Record  wireRecord
+		Records []wireRecord
+		Needed  int
 	}
 	Result json.RawMessage
 	Error  *struct {
 		Message string
 		Data    struct{ Code string }
 	}
+}
+
+// verdicts tests a request's records until enough of them match, or the wait has ended.
+func (m message) verdicts(ctx context.Context, where func(Record) bool, inbox chan message) any {
+	if where == nil {
+		return true
+	}
+	var verdicts []bool
+	needed := m.Params.Needed
+	for _, record := range m.Params.Records {
+		matches := where(record.decode())
+		verdicts = append(verdicts, matches)
+		if matches {
+			needed--
+		}
+		if needed == 0 || len(inbox) > 0 || ctx.Err() != nil {
+			break
+		}
+	}
+	return verdicts
 }
 
 // process runs `holdfast control`, which ends when this program does.
@@ -135,7 +156,7 @@ func (p *process) call(ctx context.Context, method string, params, result any, w
 		case m := <-inbox:
 			switch {
 			case m.Method != "":
-				outgoing = Fields{"id": m.ID, "result": where == nil || where(m.Params.Record.decode())}
+				outgoing = Fields{"id": m.ID, "result": m.verdicts(ctx, where, inbox)}
 			case m.Error != nil:
 				return &Error{m.Error.Data.Code, m.Error.Message}
 			case result == nil:

@@ -1,6 +1,6 @@
 // Rejects arguments that would not reach their JSON unchanged.
 
-import { mayBeRounded } from "../core/base/exact-json.ts";
+import { MANY_DIGITS, mayBeRounded, toExactJson } from "../core/base/exact-json.ts";
 import { HoldfastError } from "./error.ts";
 
 /** Rejects numbers beyond 2^53, because JavaScript has rounded such a literal before any function sees it. */
@@ -10,6 +10,14 @@ export function requireExactIntegers(place: string, data: unknown): void {
       ? `${given}, which is beyond 2^53 and may have lost digits. Use a bigint, such as 9007199254740993n.`
       : null,
   );
+}
+
+/** Returns `data` as JSON, after the check of `requireExactIntegers`. */
+export function exactJsonOf(place: string, data: unknown): string {
+  // A function has no JSON.
+  const text = toExactJson(data) ?? "";
+  if (MANY_DIGITS.test(text)) requireExactIntegers(place, data);
+  return text;
 }
 
 /** Rejects what `JSON.stringify` would turn into another value, which a schema might then accept. */

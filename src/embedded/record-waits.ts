@@ -7,15 +7,13 @@ import { RecordReader } from "../admin/records/record-reader.ts";
 import { RecordDecoder } from "../admin/registry/record-decoder.ts";
 import { counted } from "../core/base/text.ts";
 import { Failure } from "../runtime/failure.ts";
-import { afterAwakeMs } from "../runtime/time/awake-time.ts";
 import type { ClusterAccess } from "./lifecycle/cluster-access.ts";
 import { recordLine } from "./record-text.ts";
-import { type RecordMatch, type RecordsMatch, type TopicRecord, topicRecord } from "./records.ts";
+import { copyRecord, type RecordCopy, type RecordsMatch, type TopicRecord, withMethods } from "./records.ts";
 import { type Condition, type Deadline, LAST_LOOK_MS } from "./waiting/deadline.ts";
+import { RecordSearch, SHOWN_RECORDS } from "./waiting/record-search.ts";
 
 const POLL_MS = 25;
-/** Number of matching records, and of other records, that a timeout's message shows. */
-const SHOWN_RECORDS = 3;
 
 /**
  * Waits for matching records. The topic need not exist yet. Fetches at least once, so that even a
@@ -65,7 +63,7 @@ export class RecordsWait implements Condition<TopicRecord[]> {
             return search.isPending || !access.isCurrent(admin) || leftMs <= 0;
           },
         });
-        await reader.read((record) => !deadline.isAbandoned && search.offer(topicRecord(record, decoder)));
+        await reader.read((record) => !deadline.isAbandoned && search.offer(copyRecord(record, decoder)));
         from = reader.nextOffsets();
         this.problem = "";
       } catch (error) {
@@ -77,7 +75,7 @@ export class RecordsWait implements Condition<TopicRecord[]> {
       }
       await this.search.settle(lastLookMs());
       if (this.search.isComplete)
-        return this.search.found.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
+        return this.search.found.map(withMethods).sort((a, b) => a.partition - b.partition || a.offset - b.offset);
     } while (deadline.leftMs > 0);
     access.requireOpen();
     return null;
@@ -90,76 +88,12 @@ export class RecordsWait implements Condition<TopicRecord[]> {
     const arrived = count === 1 ? "No matching record" : `Only ${found.length} of ${count} matching records`;
     const others = where === undefined ? "" : `; ${counted(rejected, "other")} did`;
     const problem = isPending ? " `where` has not settled for the next one." : this.problem;
-    const list = (heading: string, records: readonly TopicRecord[]): string[] =>
-      records.length === 0 ? [] : [heading, ...records.map((record) => `- ${recordLine(record)}`)];
+    const list = (heading: string, records: readonly RecordCopy[]): string[] =>
+      records.length === 0 ? [] : [heading, ...records.map((record) => `- ${recordLine(withMethods(record))}`)];
     return [
       `${arrived} arrived in ${place} ${within}${others}.${problem}`,
       ...list("The last that matched:", found.slice(-SHOWN_RECORDS)),
       ...list("The last that did not match:", lastRejected),
     ].join("\n");
-  }
-}
-
-/** Tests records in order with a function that may be async. */
-class RecordSearch {
-  readonly found: TopicRecord[] = [];
-  /** Number of records that did not match. */
-  rejected = 0;
-  lastRejected: readonly TopicRecord[] = [];
-  private readonly where: NonNullable<RecordMatch["where"]>;
-  private readonly count: number;
-  /** The tests that have not settled, chained in order; null if there are none. */
-  private pending: Promise<void> | null = null;
-
-  constructor({ where = () => true, count }: RecordsMatch) {
-    this.where = where;
-    this.count = count;
-  }
-
-  get isPending(): boolean {
-    return this.pending !== null;
-  }
-
-  get isComplete(): boolean {
-    return this.found.length === this.count;
-  }
-
-  /** Tests a record now, or after the pending tests. Returns whether more records are wanted. */
-  offer(record: TopicRecord): boolean {
-    this.pending =
-      this.pending === null ? this.test(record) : this.pending.then(async () => void (await this.test(record)));
-    // `settle` reports a rejection, but only after the reader has stopped.
-    this.pending?.catch(() => undefined);
-    return !this.isComplete;
-  }
-
-  /** Waits up to `limitMs` for the pending tests. */
-  async settle(limitMs: number): Promise<void> {
-    const { pending } = this;
-    if (pending === null) return;
-    await new Promise<void>((resolve, reject) => {
-      const timer = afterAwakeMs(limitMs, resolve);
-      const onSettled = (): void => {
-        this.pending = null;
-        resolve();
-      };
-      pending.then(onSettled, reject).finally(() => timer.cancel());
-    });
-  }
-
-  /** Tests a record. Returns a promise if the result is not known yet. */
-  private test(record: TopicRecord): Promise<void> | null {
-    if (this.isComplete) return null;
-    const note = (isMatch: unknown): void => {
-      if (isMatch) this.found.push(record);
-      else {
-        this.rejected++;
-        this.lastRejected = [...this.lastRejected, record].slice(-SHOWN_RECORDS);
-      }
-    };
-    const result = this.where(record);
-    if (typeof (result as PromiseLike<boolean> | null)?.then === "function") return Promise.resolve(result).then(note);
-    note(result);
-    return null;
   }
 }

@@ -11,15 +11,16 @@ import type { RecordEncoder } from "../admin/registry/record-encoder.ts";
 import type { RegistryAccess } from "../admin/registry/registry-access.ts";
 import { topicConfigs } from "../admin/topics/topic-configs.ts";
 import { describeTopics } from "../admin/topics/topics.ts";
-import { toExactJson } from "../core/base/exact-json.ts";
 import { partitionForKey } from "../core/base/partitioner.ts";
 import { nameOf } from "../core/base/topic-partition.ts";
 import type { RecordInput } from "../core/protocol/records/builder.ts";
 import { quoteLongNumbers } from "../schemas/json-text.ts";
 import { HoldfastError, withHoldfastErrors } from "./error.ts";
-import { requireExactIntegers, requireJson } from "./json-values.ts";
+import { exactJsonOf, requireJson } from "./json-values.ts";
 import { invalidValue, isPlainObject } from "./options.ts";
 import { DECODED, READABLE } from "./record-text.ts";
+
+const UTF8 = new TextDecoder();
 
 /** One header of a record. Several headers may have the same key. */
 export interface RecordHeader {
@@ -156,8 +157,6 @@ export async function produceRecords(
     throw invalidValue("`transaction`", ending, '"commit" or "abort"', "INVALID_ARGUMENT");
   records.forEach((record, at) => {
     if (typeof record !== "object" || record === null) return;
-    for (const field of ["key", "value", "headers"] as const)
-      requireExactIntegers(`records[${at}].${field}`, record[field]);
     if (schemas.schema !== undefined) requireJson(`records[${at}].value`, record.value);
     if (schemas.keySchema !== undefined) requireJson(`records[${at}].key`, record.key);
   });
@@ -250,11 +249,11 @@ function toRecordInput(
   if (timestamp !== undefined && (!Number.isSafeInteger(timestamp) || timestamp < 0))
     throw invalidValue(`${what}.timestamp`, timestamp, "a time in ms since 1970", "INVALID_ARGUMENT");
   return {
-    key: key === null ? null : toBytes(key),
-    value: value === null ? null : toBytes(value),
+    key: key === null ? null : toBytes(key, `records[${index}].key`),
+    value: value === null ? null : toBytes(value, `records[${index}].value`),
     headers: listHeaders(`records[${index}].headers`, headers).map((header) => ({
       key: toBytes(header.key),
-      value: header.value === null ? null : toBytes(header.value as string | Uint8Array),
+      value: header.value === null ? null : toBytes(header.value as object, `records[${index}].headers.${header.key}`),
     })),
     ...(timestamp === undefined ? {} : { timestamp }),
     partition,
@@ -275,9 +274,10 @@ export function listHeaders(path: string, headers: unknown): { key: string; valu
   });
 }
 
-function toBytes(value: string | Uint8Array | object): Uint8Array {
+function toBytes(value: string | Uint8Array | object, place = "records"): Uint8Array {
   if (value instanceof Uint8Array) return value;
-  return new TextEncoder().encode(typeof value === "string" ? value : toExactJson(value));
+  const bytes = Buffer.from(typeof value === "string" ? value : exactJsonOf(place, value));
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 /** Returns the records of a topic, ordered by partition and offset. */
@@ -307,32 +307,62 @@ export async function readRecords(
   return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
 }
 
-/** Converts a fetched record. Copies its bytes, because their buffer is reused. */
+/** The data of a record, which costs less to create than a `TopicRecord`. */
+export interface RecordCopy
+  extends Pick<TopicRecord, "topic" | "partition" | "offset" | "timestamp" | "key" | "value"> {
+  readonly exactTimestamp?: string | undefined;
+  readonly headerList: readonly RecordHeader[];
+  /** The key and value as JSON text, if schemas decoded them. */
+  readonly decodedKey?: string | undefined;
+  readonly decodedValue?: string | undefined;
+  /** Why the record could not be decoded. */
+  readonly problem?: string | undefined;
+}
+
+/** Converts a fetched record. */
 export function topicRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "decode">): TopicRecord {
+  return withMethods(copyRecord(fetched, decoder));
+}
+
+/** Copies a fetched record's bytes, because their buffer is reused. */
+export function copyRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "decode">): RecordCopy {
   const { topic, partition, offset, timestamp, exactTimestamp } = fetched;
-  const decoded = decoder?.decode(fetched) ?? {};
-  const [key, value] = [fetched.key?.slice() ?? null, fetched.value?.slice() ?? null];
-  const headerList = fetched.headers.map((each) => ({
-    key: toText(each.key) ?? "",
-    value: each.value?.slice() ?? null,
-  }));
+  const decoded = decoder?.decode(fetched);
+  return {
+    topic,
+    partition,
+    offset,
+    timestamp,
+    exactTimestamp: exactTimestamp || undefined,
+    key: fetched.key?.slice() ?? null,
+    value: fetched.value?.slice() ?? null,
+    headerList: fetched.headers.map((each) => ({ key: toText(each.key) ?? "", value: each.value?.slice() ?? null })),
+    decodedKey: decoded?.key,
+    decodedValue: decoded?.value,
+    problem: decoded?.problem,
+  };
+}
+
+export function withMethods(copy: RecordCopy): TopicRecord {
+  const { topic, partition, offset, timestamp, exactTimestamp, key, value, headerList } = copy;
+  const { decodedKey, decodedValue, problem } = copy;
   const headers = Object.fromEntries(headerList.map((each) => [each.key, each.value]));
   const place = `at offset ${offset} of ${topic}-${partition}`;
   const record: TopicRecord = {
     ...{ topic, partition, offset, timestamp, key, value, headers, headerList },
     ...(exactTimestamp ? { exactTimestamp } : {}),
     text: () => toText(value),
-    json: <T>(): T => parseJson(decoded.value ?? toText(value), `value ${place}`, decoded.problem) as T,
-    keyJson: <T>(): T => parseJson(decoded.key ?? toText(key), `key ${place}`, decoded.problem) as T,
+    json: <T>(): T => parseJson(decodedValue ?? toText(value), `value ${place}`, problem) as T,
+    keyJson: <T>(): T => parseJson(decodedKey ?? toText(key), `key ${place}`, problem) as T,
     keyText: () => toText(key),
     headerText: (name) => (Object.hasOwn(headers, name) ? toText(headers[name]) : null),
   };
-  if (decoded.key || decoded.value) DECODED.set(record, { decodedKey: decoded.key, decodedValue: decoded.value });
+  if (decodedKey || decodedValue) DECODED.set(record, { decodedKey, decodedValue });
   return Object.defineProperties(record, READABLE);
 }
 
 /** Returns the key and value that schemas decoded, as JSON text, in which long numbers are still exact. */
-export function decodedFields(record: TopicRecord): object {
+export function decodedFields(record: object): Pick<RecordCopy, "decodedKey" | "decodedValue"> {
   return DECODED.get(record) ?? {};
 }
 
@@ -350,5 +380,5 @@ function parseJson(text: string | null, subject: string, problem: string | undef
 }
 
 function toText(bytes: Uint8Array | null): string | null {
-  return bytes === null ? null : new TextDecoder().decode(bytes);
+  return bytes === null ? null : UTF8.decode(bytes);
 }

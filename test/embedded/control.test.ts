@@ -8,6 +8,13 @@ import { ControlSession } from "../../src/embedded/control/session.ts";
 import { Holdfast } from "../../src/embedded/holdfast.ts";
 import { read } from "../house/source.ts";
 
+/** The parameters of a `where` request. */
+interface Question {
+  readonly record: { offset: number };
+  readonly records: { offset: number }[];
+  readonly needed: number;
+}
+
 /** Returns a session, and functions that send a line or a request and return the response. */
 function open() {
   const lines: string[] = [];
@@ -58,6 +65,56 @@ test("the example exchanges get their responses", async (context) => {
     const expected = error === undefined ? { result } : { error: { data: { code: error } } };
     assert.deepEqual(narrowed(response, expected), expected, `${method}: ${JSON.stringify(response)}`);
   }
+});
+
+test("a wait asks about each record once and in order, singly or in batches", async (context) => {
+  let onMessage = (_: ReturnType<typeof JSON.parse>): void => undefined;
+  const session = new ControlSession((line) => onMessage(JSON.parse(line)));
+  context.after(() => session.close());
+  const send = (message: object) => void session.receive(JSON.stringify({ jsonrpc: "2.0", ...message }));
+  const call = (method: string, params: object, answer?: (question: Question) => unknown) =>
+    new Promise<ReturnType<typeof JSON.parse>>((resolve, reject) => {
+      onMessage = ({ id, params, result, error }) => {
+        if (params !== undefined) send({ id, result: answer?.(params) });
+        else if (error === undefined) resolve(result);
+        else reject(new Error(error.message));
+      };
+      send({ id: 1, method, params });
+    });
+  const { handle: target } = await call("start", { brokers: 1, topics: ["t"] });
+  await call("produce", { target, topic: "t", records: Array(100).fill("tea") });
+  const asked: number[] = [];
+  const isMatch = ({ offset }: { offset: number }): boolean => asked.push(offset) > 0 && offset % 30 === 29;
+  const answers: [where: unknown, answer: (question: Question) => unknown][] = [
+    [true, ({ record }) => isMatch(record)],
+    // A caller may answer for only the first records. This one stops at each match.
+    [
+      "batch",
+      ({ records }) =>
+        records.slice(0, records.findIndex(isMatch) + 1 || undefined).map(({ offset }) => offset % 30 === 29),
+    ],
+    ["batch", ({ records }) => isMatch(records[0])],
+  ];
+  for (const [where, answer] of answers) {
+    const found = await call("waitFor", { target, event: "records", topic: "t", count: 2, where }, answer);
+    assert.deepEqual(
+      found.map(({ offset }: { offset: number }) => offset),
+      [29, 59],
+    );
+    assert.deepEqual(asked.splice(0), [...Array(60).keys()]);
+  }
+  const needed = new Set<number>();
+  const all = await call("waitFor", { target, event: "records", topic: "t", count: 2, where: "batch" }, (question) => {
+    needed.add(question.needed);
+    return [...question.records.map(({ offset }) => offset % 30 === 29), true];
+  });
+  assert.deepEqual(
+    all.map(({ offset }: { offset: number }) => offset),
+    [29, 59],
+    "surplus verdicts are ignored",
+  );
+  assert.deepEqual([...needed], [2, 1]);
+  await assert.rejects(call("waitFor", { target, event: "record", topic: "t", where: "all" }), /`where`.*"batch"/);
 });
 
 test("invalid messages get the errors of JSON-RPC, and notifications get no response", async () => {

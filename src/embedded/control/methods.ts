@@ -6,8 +6,9 @@ import { formatValue, HoldfastError } from "../error.ts";
 import type { Fault } from "../faults.ts";
 import { Holdfast } from "../holdfast.ts";
 import { invalidValue, isPlainObject } from "../options.ts";
-import type { TopicRecord } from "../records.ts";
 import type { Snapshot } from "../snapshot.ts";
+import { asWhere } from "../waiting/record-search.ts";
+import { callersTest } from "./callers-test.ts";
 import { EventReader } from "./event-reader.ts";
 import type { Handles, Kind, Targets } from "./handles.ts";
 import { decodeRecords, encodeRecord, withoutNulls } from "./wire-records.ts";
@@ -19,8 +20,8 @@ export interface CallContext {
   readonly handles: Handles;
   /** Signal that is aborted when the session ends. */
   readonly closing: AbortSignal;
-  /** Returns whether the caller accepts this record. */
-  where(record: object): Promise<boolean>;
+  /** Sends a `where` request to the caller, and returns its result. */
+  where(params: object): Promise<unknown>;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: the embedded API validates its arguments at run time
@@ -59,8 +60,7 @@ const CLIENT_METHODS = {
   records: async (client, { topic, ...options }) => (await client.records(topic, options)).map(encodeRecord),
   why: (client, question) => client.why(question),
   async waitFor(client, { event, timeoutMs, where = false, ...match }, context) {
-    if (typeof where !== "boolean") throw invalidValue("`where`", where, "true or false", "INVALID_ARGUMENT");
-    if (where) match.where = (record: TopicRecord) => context.where(encodeRecord(record));
+    if (where !== false) match.where = asWhere(callersTest(where, context.where));
     const result = await client.waitFor(event, match, timeoutMs);
     if (event === "records") return result.map(encodeRecord);
     return event === "record" ? encodeRecord(result) : result;

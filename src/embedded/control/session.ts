@@ -41,7 +41,7 @@ export class ControlSession {
   /** Calls without a target, which may be starting a cluster that has no handle yet. */
   private readonly rootCalls = new Set<unknown>();
   /** Callbacks for the responses to `where` requests, by id. */
-  private readonly questions = new Map<unknown, (isMatch: boolean) => void>();
+  private readonly questions = new Map<unknown, (result: unknown) => void>();
   private readonly closing = new AbortController();
   private readonly maxLineLength: number;
   private questionCount = 0;
@@ -105,7 +105,7 @@ export class ControlSession {
   private async respond(message: unknown): Promise<string | null> {
     const { jsonrpc, id, method, params = {}, result, error } = isPlainObject(message) ? message : Object.create(null);
     if (method === undefined && (result !== undefined || error !== undefined)) {
-      this.questions.get(id)?.(result === true);
+      this.questions.get(id)?.(result);
       return null;
     }
     const hasId = ["string", "number", "bigint"].includes(typeof id) || id === null;
@@ -137,14 +137,14 @@ export class ControlSession {
       const known = `The methods ${entry === null ? "without a `target`" : `of ${target}`} are ${Object.keys(methods).join(", ")}.`;
       throw new RpcError(RpcCode.method, `Unknown method ${formatValue(name)}. ${known}`);
     }
-    // A wait tests one record at a time, so each call has at most one open question.
+    // Each call has at most one open question, because a wait tests its records in order.
     let question = "";
-    const where = (record: object): Promise<boolean> =>
+    const where = (fields: object): Promise<unknown> =>
       new Promise((resolve) => {
         this.questions.delete(question);
         question = `where-${++this.questionCount}`;
         this.questions.set(question, resolve);
-        this.send(toExactJson({ jsonrpc: "2.0", id: question, method: "where", params: { request, record } }));
+        this.send(toExactJson({ jsonrpc: "2.0", id: question, method: "where", params: { request, ...fields } }));
       });
     const context = { handles: this.handles, closing: this.closing.signal, where };
     const running = withTimeLeft(timeLeftMs, () => methods[name](entry?.value ?? Holdfast, params, context));

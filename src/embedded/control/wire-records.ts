@@ -1,7 +1,7 @@
 // Records as JSON. Bindings serialize objects themselves, so that a value has exactly their bytes.
 
 import { invalidValue, isPlainObject } from "../options.ts";
-import { decodedFields, listHeaders, type NewRecord, type TopicRecord } from "../records.ts";
+import { decodedFields, listHeaders, type NewRecord, type RecordCopy } from "../records.ts";
 
 const FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 
@@ -13,12 +13,13 @@ export function decodeRecords(records: unknown): (string | NewRecord)[] {
     if (typeof record === "string") return record;
     if (!isPlainObject(record) || !("value" in record) || Object.keys(record).some((name) => !FIELDS.includes(name)))
       throw invalid(path, record, `a string, or an object with a value and optionally ${FIELDS.slice(1).join(", ")}`);
-    const { value, key, headers = {}, ...position } = withoutNulls(record);
+    const { value, key, headers } = record;
     return {
-      ...position,
+      partition: (record.partition ?? undefined) as number,
+      timestamp: (record.timestamp ?? undefined) as number,
       value: decodeBytes(`${path}.value`, value),
       key: decodeBytes(`${path}.key`, key),
-      headers: listHeaders(`${path}.headers`, headers).map((header) => ({
+      headers: listHeaders(`${path}.headers`, headers ?? []).map((header) => ({
         key: header.key,
         value: decodeBytes(`${path}.headers.${header.key}`, header.value),
       })),
@@ -26,14 +27,21 @@ export function decodeRecords(records: unknown): (string | NewRecord)[] {
   });
 }
 
-export function encodeRecord(record: TopicRecord): object {
-  const { topic, partition, offset, exactTimestamp, key, value, headers, headerList } = record;
-  const timestamp = exactTimestamp === undefined ? record.timestamp : BigInt(exactTimestamp);
+export function encodeRecord(record: RecordCopy): object {
+  const { topic, partition, offset, exactTimestamp } = record;
+  const { decodedKey = record.decodedKey, decodedValue = record.decodedValue } = decodedFields(record);
+  const headerList = record.headerList.map((each) => ({ key: each.key, value: encodeBytes(each.value) }));
   return {
-    ...{ topic, partition, offset, timestamp, key: encodeBytes(key), value: encodeBytes(value) },
-    headers: Object.fromEntries(Object.entries(headers).map(([name, each]) => [name, encodeBytes(each)])),
-    headerList: headerList.map((each) => ({ key: each.key, value: encodeBytes(each.value) })),
-    ...decodedFields(record),
+    topic,
+    partition,
+    offset,
+    timestamp: exactTimestamp === undefined ? record.timestamp : BigInt(exactTimestamp),
+    key: encodeBytes(record.key),
+    value: encodeBytes(record.value),
+    headers: Object.fromEntries(headerList.map((each) => [each.key, each.value])),
+    headerList,
+    decodedKey,
+    decodedValue,
   };
 }
 
@@ -54,7 +62,7 @@ function decodeBytes(path: string, given: unknown): string | Uint8Array | null {
 }
 
 function encodeBytes(bytes: Uint8Array | null): { base64: string } | null {
-  return bytes && { base64: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64") };
+  return bytes && { base64: bytes.toBase64() };
 }
 
 function invalid(path: string, value: unknown, allowed: string): Error {

@@ -90,7 +90,8 @@ class Client(Remote):
         __tracebackhide__ = True
         if where is not None and not callable(where):
             raise TypeError(f"where is {where!r}, but must be a function that takes a record.")
-        params = {**match, "target": self._handle, "where": where is not None, "timeoutMs": milliseconds(timeout)}
+        params = {**match, "target": self._handle, "timeoutMs": milliseconds(timeout)}
+        params["where"] = None if where is None else "batch"
         test = None if where is None else lambda fields: where(decode_record(fields))
         return self._process.call("waitFor", params, test)
 

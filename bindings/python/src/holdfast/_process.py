@@ -78,11 +78,11 @@ class Process:
         try:
             self._send(id=request, method=method, params=params)
             while "method" in (message := self._end or inbox.get()):
-                matches = True  # This ends the wait if `where` raises an exception.
+                verdicts: object = True  # This ends the wait if `where` raises an exception.
                 try:
-                    matches = where is None or bool(where(message["params"]["record"]))
+                    verdicts = where is None or _test(message["params"], where, inbox)
                 finally:
-                    self._send(id=message["id"], result=matches)
+                    self._send(id=message["id"], result=verdicts)
         finally:
             del self._inboxes[request]
         if "error" in message:
@@ -147,6 +147,19 @@ class Process:
         self._end = {"error": {"message": text, "data": {"code": code}}}
         for inbox in self._inboxes.copy().values():
             inbox.put(self._end)
+
+
+def _test(question: Mapping[str, Any], where: Callable[[Any], object], inbox: SimpleQueue[Any]) -> list[bool]:
+    """Tests records until enough of them match, or the wait has ended."""
+    __tracebackhide__ = True
+    needed = question["needed"]
+    verdicts = []
+    for record in question["records"]:
+        verdicts.append(matches := bool(where(record)))
+        needed -= matches
+        if needed == 0 or not inbox.empty():
+            break
+    return verdicts
 
 
 _processes: WeakSet[Process] = WeakSet()

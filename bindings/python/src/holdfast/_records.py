@@ -1,5 +1,6 @@
 import json
-from base64 import b64decode, b64encode
+from base64 import b64encode
+from binascii import a2b_base64
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, time
@@ -70,20 +71,22 @@ def encode_record(record: str | bytes | NewRecord) -> dict[str, Any]:
 
 
 def decode_record(fields: Mapping[str, Any]) -> Record:
-    key, value = _decode(fields["key"]), _decode(fields["value"])
-    headers = {name: _decode(each) for name, each in fields["headers"].items()}
-    return Record(
-        fields["topic"],
-        fields["partition"],
-        fields["offset"],
-        fields["timestamp"],
-        key,
-        value,
-        headers,
-        fields.get("decodedKey"),
-        fields.get("decodedValue"),
-        [(each["key"], _decode(each["value"])) for each in fields["headerList"]],
+    headers = [(each["key"], _decode(each["value"])) for each in fields["headerList"]]
+    # The constructor of a frozen class takes as long as all the rest.
+    record = object.__new__(Record)
+    vars(record).update(
+        topic=fields["topic"],
+        partition=fields["partition"],
+        offset=fields["offset"],
+        timestamp=fields["timestamp"],
+        key=_decode(fields["key"]),
+        value=_decode(fields["value"]),
+        headers=dict(headers),
+        decoded_key=fields.get("decodedKey"),
+        decoded_value=fields.get("decodedValue"),
+        header_list=headers,
     )
+    return record
 
 
 def _encode_headers(headers: Any) -> list[dict[str, object]]:
@@ -100,7 +103,7 @@ def _encode(value: object) -> object:
         return value
     if isinstance(value, bytes | bytearray | memoryview):
         return {"base64": b64encode(value).decode()}
-    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_iso_format)
+    return _JSON.encode(value)
 
 
 def _iso_format(value: object) -> str:
@@ -109,5 +112,8 @@ def _iso_format(value: object) -> str:
     raise TypeError(f"{value!r} cannot be converted to JSON.")
 
 
+_JSON = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_iso_format)
+
+
 def _decode(value: Mapping[str, str] | None) -> bytes | None:
-    return None if value is None else b64decode(value["base64"])
+    return None if value is None else a2b_base64(value["base64"])

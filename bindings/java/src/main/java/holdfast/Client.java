@@ -81,7 +81,8 @@ public abstract class Client {
 
   /** Waits for the first record that {@code where} accepts. */
   public TopicRecord waitForRecord(String topic, Predicate<TopicRecord> where, Duration timeout) {
-    var params = Map.of("event", "record", "topic", topic, "where", true, "timeoutMs", MILLISECONDS.convert(timeout));
+    var params = Map.of(
+        "event", "record", "topic", topic, "where", "batch", "timeoutMs", MILLISECONDS.convert(timeout));
     return TopicRecord.decode(remote.call("waitFor", params, where));
   }
 
@@ -93,7 +94,8 @@ public abstract class Client {
   /** Waits for {@code count} records that {@code where} accepts. */
   public List<TopicRecord> waitForRecords(String topic, int count, Predicate<TopicRecord> where, Duration timeout) {
     var params = Map.of(
-        "event", "records", "topic", topic, "count", count, "where", true, "timeoutMs", MILLISECONDS.convert(timeout));
+        "event", "records", "topic", topic, "count", count, "where", "batch",
+        "timeoutMs", MILLISECONDS.convert(timeout));
     return Json.items(remote.call("waitFor", params, where)).map(TopicRecord::decode).toList();
   }
 

@@ -10,6 +10,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -65,11 +66,12 @@ final class ControlProcess implements AutoCloseable {
           throw new HoldfastException(Json.text(error.get("data"), "code"), Json.text(error, "message"));
         }
         if (!message.has("method")) return message.get("result");
-        boolean matches = true; // This ends the wait if the predicate throws.
+        Object verdicts = true; // This ends the wait if the predicate throws.
         try {
-          matches = where.test(TopicRecord.decode(message.getAsJsonObject("params").get("record")));
+          JsonObject question = message.getAsJsonObject("params");
+          if (question.has("records")) verdicts = test(question, where, inbox);
         } finally {
-          send(Map.of("jsonrpc", "2.0", "id", message.get("id"), "result", matches));
+          send(Map.of("jsonrpc", "2.0", "id", message.get("id"), "result", verdicts));
         }
       }
     } catch (InterruptedException error) {
@@ -78,6 +80,18 @@ final class ControlProcess implements AutoCloseable {
     } finally {
       inboxes.remove(Long.toString(id));
     }
+  }
+
+  /** Tests records until enough of them match, or the wait has ended. */
+  private static List<Boolean> test(JsonObject question, Predicate<TopicRecord> where, BlockingQueue<?> inbox) {
+    var verdicts = new ArrayList<Boolean>();
+    long needed = question.get("needed").getAsLong();
+    for (JsonElement record : question.getAsJsonArray("records")) {
+      verdicts.add(where.test(TopicRecord.decode(record)));
+      if (verdicts.getLast()) needed--;
+      if (needed == 0 || !inbox.isEmpty() || Thread.currentThread().isInterrupted()) break;
+    }
+    return verdicts;
   }
 
   boolean isClosed() {

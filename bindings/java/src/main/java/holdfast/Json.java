@@ -28,7 +28,8 @@ final class Json {
 
   /** Returns a field as a string, or null if it is missing. */
   static String text(JsonElement object, String name) {
-    return GSON.fromJson(object.getAsJsonObject().get(name), String.class);
+    JsonElement field = object.getAsJsonObject().get(name);
+    return field == null || field.isJsonNull() ? null : field.getAsString();
   }
 
   static Map<String, Object> map(JsonElement object) {
