@@ -43,6 +43,11 @@ const EVERYDAY = {
     ...["cli/output/health-text", "cli/commands/group", "cli/output/group-list", "cli/output/group-text"],
     "admin/groups/group-rebalance",
   ],
+  // `produce` and `consume` load these only for an input or a schema that needs them.
+  imports: ["cli/input/csv-records", "cli/input/import-check"],
+  schemas: ["admin/registry/record-encoder", "schemas/avro/avro-codec"],
+  protobuf: ["schemas/protobuf/proto-codec"],
+  json: ["schemas/json/json-codec"],
 };
 
 /** Further commands that become scripts. They split no file of the everyday commands. */

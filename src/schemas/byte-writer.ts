@@ -11,8 +11,9 @@ const NATIVE_TEXT_CHARS = 48;
  * needs an allocation. Positions count from the start of the current value.
  */
 export class ByteWriter {
-  private block = Buffer.alloc(FIRST_BLOCK_BYTES);
-  private view = new DataView(this.block.buffer);
+  private memory = new ArrayBuffer(FIRST_BLOCK_BYTES);
+  private block = Buffer.from(this.memory);
+  private view = new DataView(this.memory);
   private start = 0;
   private at = 0;
 
@@ -23,9 +24,14 @@ export class ByteWriter {
 
   /** Returns the current value, whose bytes never change again, and begins the next. */
   take(): Uint8Array {
-    const value = new Uint8Array(this.view.buffer, this.start, this.length);
+    const value = this.peek();
     this.start = this.at;
     return value;
+  }
+
+  /** Returns the current value, whose bytes are valid until the next change. */
+  peek(): Uint8Array {
+    return new Uint8Array(this.memory, this.start, this.length);
   }
 
   /** Discards all but the first `length` bytes of the current value. */
@@ -137,10 +143,12 @@ export class ByteWriter {
   private moveToNewBlock(count: number): void {
     const { length } = this;
     const usual = Math.min(MAX_BLOCK_BYTES, 2 * this.block.length);
-    const block = Buffer.alloc(Math.max(usual, 2 * length + count + FIRST_BLOCK_BYTES));
-    block.set(this.block.subarray(this.start, this.at));
-    this.view = new DataView(block.buffer);
+    const memory = new ArrayBuffer(Math.max(usual, 2 * length + count + FIRST_BLOCK_BYTES));
+    const [block, view] = [Buffer.from(memory), new DataView(memory)];
+    block.set(this.peek());
+    this.memory = memory;
     this.block = block;
+    this.view = view;
     this.start = 0;
     this.at = length;
   }

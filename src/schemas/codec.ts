@@ -1,8 +1,8 @@
 import { avroCodec } from "./avro/avro-codec.ts";
-import { ByteWriter } from "./byte-writer.ts";
+import type { ByteWriter } from "./byte-writer.ts";
+import { codecIn } from "./codec-loader.ts";
 import { jsonCodec } from "./json/json-codec.ts";
-import { JsonInput } from "./json-input.ts";
-import { SchemaError } from "./limits.ts";
+import type { JsonInput } from "./json-input.ts";
 import type { Outline } from "./outline.ts";
 import { protobufCodec } from "./protobuf/proto-codec.ts";
 import type { DecodedValue, ShownValue } from "./shown-value.ts";
@@ -46,14 +46,5 @@ const FORMATS = new Map([
 
 /** Returns the codec of a schema. Throws a `SchemaError` if the schema is invalid. */
 export function createCodec(type: string, text: string, references: readonly Reference[] = []): Codec {
-  const codec = FORMATS.get(type)?.(text, references);
-  if (codec === undefined) throw new SchemaError(`the type ${type} is not supported`);
-  return {
-    ...codec,
-    encode(json, message = null) {
-      const out = new ByteWriter();
-      codec.write(new JsonInput(json), out, message);
-      return out.take();
-    },
-  };
+  return codecIn(FORMATS.get(type), type, text, references);
 }

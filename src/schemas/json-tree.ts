@@ -28,6 +28,9 @@ interface JsonOptions {
   readonly ignoresTrailingText?: boolean;
 }
 
+const MAX_KEPT_NAME_CHARS = 64;
+/** Recent names by their hash. A `Map` finds such a string without hashing it again. */
+const KEPT_NAMES: string[] = new Array(1024).fill("");
 const MAX_DIGITS = 1000;
 const MAX_EXPONENT_DIGITS = 9;
 /** Length from which `JSON.parse` checks a string faster than a loop does. */
@@ -86,7 +89,7 @@ export class JsonParser {
     let count = 0;
     do {
       if (this.peek() !== QUOTE) throw this.unexpected("a string");
-      const name = this.readString();
+      const name = this.readName();
       if (!this.accept(COLON)) throw this.unexpected("a colon");
       members.set(name, this.readValue(depth));
       count++;
@@ -104,6 +107,23 @@ export class JsonParser {
     while (this.accept(COMMA));
     if (!this.accept(ARRAY_END)) throw this.unexpected("a comma or ]");
     return items;
+  }
+
+  /** Like `readString`, but returns the same string for a name that was seen recently. */
+  private readName(): string {
+    const { text } = this;
+    const from = this.at + 1;
+    let hash = 0;
+    for (let at = from, limit = Math.min(text.length, from + MAX_KEPT_NAME_CHARS); at < limit; at++) {
+      const code = text.charCodeAt(at);
+      if (code === QUOTE) {
+        this.at = at + 1;
+        return keptName(text, from, at, hash & (KEPT_NAMES.length - 1));
+      }
+      if (code === BACKSLASH || code < SPACE) break;
+      hash = (Math.imul(hash, 31) + code) | 0;
+    }
+    return this.readString();
   }
 
   private readString(): string {
@@ -190,6 +210,15 @@ export class JsonParser {
     const found = at < text.length ? JSON.stringify(text.slice(at, at + 12)) : "the end";
     return new SchemaError(`expected ${expected} at ${describePosition(text, at)}, but found ${found}`);
   }
+}
+
+function keptName(text: string, from: number, to: number, slot: number): string {
+  const kept = KEPT_NAMES[slot];
+  let isSame = kept.length === to - from;
+  for (let at = 0; isSame && at < kept.length; at++) isSame = kept.charCodeAt(at) === text.charCodeAt(from + at);
+  // A slice would keep the whole text in memory, but the result of `JSON.parse` is a copy.
+  if (!isSame) KEPT_NAMES[slot] = JSON.parse(text.slice(from - 1, to + 1)) as string;
+  return KEPT_NAMES[slot];
 }
 
 /** Returns the position after the comment at `at`, or `at` if no complete comment starts there. */

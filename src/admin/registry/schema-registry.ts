@@ -4,6 +4,7 @@ import { Failure } from "../../runtime/failure.ts";
 import { setTimeout, wallMs } from "../../runtime/time/real-time.ts";
 import { ByteWriter } from "../../schemas/byte-writer.ts";
 import type { Codec } from "../../schemas/codec.ts";
+import { loadCodec } from "../../schemas/codec-loader.ts";
 import { JsonInput } from "../../schemas/json-input.ts";
 import { compactJson } from "../../schemas/json-text.ts";
 import { MISREADING_ADVICE } from "../../schemas/levels.ts";
@@ -491,11 +492,6 @@ function unsupportedRule({ name, type }: Rule): string {
 function cacheKey({ id, subject }: SchemaKey): string {
   // A GUID identifies the same schema in every context, but an id does not.
   return typeof id === "string" ? id : `${id} ${subject}`;
-}
-
-/** Creates a codec. Its code is loaded only now, because most clusters have no schemas. */
-async function loadCodec(type: string, text: string, references: readonly Reference[]): Promise<Codec> {
-  return (await import("../../schemas/codec.ts")).createCodec(type, text, references);
 }
 
 function asEncodingError(error: unknown): unknown {

@@ -7,10 +7,10 @@ type Read = (input: AsyncIterable<Uint8Array>, isRepeat: boolean) => AsyncIterab
 const STDIN = 0;
 /** Size up to which a file is read only once even if reading is cheap, in bytes. */
 const SMALL_FILE_BYTES = 1024 * 1024;
-const MIN_CHUNK_BYTES = 64 * 1024;
-const MAX_CHUNK_BYTES = 512 * 1024;
-/** Records without a key change their partition with each chunk, so chunks grow only in a file that has this many. */
-const MIN_CHUNKS = 128;
+const CHUNK_BYTES = 64 * 1024;
+const MAX_BATCH_BYTES = 400 * 1024;
+/** Records without a key change their partition with each batch, so batches grow only in a file that has this many. */
+const MIN_BATCHES = 64;
 
 /**
  * Yields what `read` makes of standard input. If that is a file, `read` first runs through all of it,
@@ -21,10 +21,13 @@ export async function* readChecked(read: Read, isCostly: boolean): AsyncGenerato
   const isFile = process.stdin instanceof ReadStream && fstatSync(STDIN).isFile();
   if (!isFile) return yield* read(process.stdin, false);
   const { size: firstSize } = fstatSync(STDIN);
-  const highWaterMark = Math.min(MAX_CHUNK_BYTES, Math.max(MIN_CHUNK_BYTES, Math.ceil(firstSize / MIN_CHUNKS)));
+  const isSmall = firstSize <= SMALL_FILE_BYTES;
+  const batchBytes = isSmall ? 0 : Math.min(MAX_BATCH_BYTES, Math.ceil(firstSize / MIN_BATCHES));
+  const spool = isCostly || isSmall ? new RecordSpool(batchBytes) : null;
+  // The objects of a large chunk would live long enough to burden the garbage collector.
+  const highWaterMark = isCostly ? CHUNK_BYTES : Math.max(CHUNK_BYTES, batchBytes);
   const options = { fd: STDIN, autoClose: false, highWaterMark };
   const first = createReadStream("", options);
-  const spool = isCostly || firstSize <= SMALL_FILE_BYTES ? new RecordSpool() : null;
   try {
     for await (const batch of read(first, false)) spool?.add(batch);
     if (spool?.isComplete) return yield* spool.batches();

@@ -5,7 +5,7 @@ import type { PlacedRecord } from "../../admin/records/key-placement.ts";
 import { ByteSource } from "../../schemas/byte-source.ts";
 import { ByteWriter } from "../../schemas/byte-writer.ts";
 
-const MEMORY_BYTES = 16 * 1024 * 1024;
+const MEMORY_BYTES = 4 * 1024 * 1024;
 /** Share of the folder's free space that the file may take. */
 const SPACE_SHARE = 0.25;
 /** Type of Linux's file system in memory. */
@@ -20,6 +20,7 @@ const ABSENT = -1;
 export class RecordSpool {
   /** Whether all batches were kept. The temporary folder may be missing, read-only or too small. */
   isComplete = true;
+  private readonly batchBytes: number;
   private readonly folder: string;
   private readonly out = new ByteWriter();
   /** Each batch's bytes, or their number if they are in the file. */
@@ -28,7 +29,9 @@ export class RecordSpool {
   private fileLeft = 0;
   private file: number | null = null;
 
-  constructor(folder = tmpdir(), memoryBytes = MEMORY_BYTES) {
+  /** Batches are joined until they have `batchBytes`. */
+  constructor(batchBytes: number, folder = tmpdir(), memoryBytes = MEMORY_BYTES) {
+    this.batchBytes = batchBytes;
     this.folder = folder;
     this.memoryLeft = memoryBytes;
   }
@@ -36,9 +39,11 @@ export class RecordSpool {
   add(records: readonly PlacedRecord[]): void {
     if (!this.isComplete) return;
     for (const record of records) writeRecord(this.out, record);
-    const bytes = this.out.take();
+    if (this.out.length < this.batchBytes) return;
+    const bytes = this.out.peek();
+    this.out.rewind(0);
     this.memoryLeft -= bytes.length;
-    if (this.memoryLeft >= 0) this.kept.push(bytes);
+    if (this.memoryLeft >= 0) this.kept.push(bytes.slice());
     else if (this.tryWrite(bytes)) this.kept.push(bytes.length);
     else this.close();
   }
@@ -46,12 +51,10 @@ export class RecordSpool {
   *batches(): Generator<PlacedRecord[]> {
     let position = 0;
     for (const each of this.kept) {
-      const source = new ByteSource(typeof each === "number" ? this.read(position, each) : each);
+      yield readRecords(typeof each === "number" ? this.read(position, each) : each);
       if (typeof each === "number") position += each;
-      const records: PlacedRecord[] = [];
-      while (source.left > 0) records.push(readRecord(source));
-      yield records;
     }
+    if (this.out.length > 0) yield readRecords(this.out.peek());
   }
 
   /** Discards all batches. */
@@ -81,7 +84,7 @@ export class RecordSpool {
   }
 
   private read(position: number, length: number): Uint8Array {
-    const bytes = new Uint8Array(length);
+    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
     for (let at = 0; at < length;) {
       const count = readSync(this.file as number, bytes, at, length - at, position + at);
       if (count === 0) throw new Error("The temporary file of the checked records ends early.");
@@ -97,7 +100,8 @@ function writeRecord(out: ByteWriter, { key, value, headers, timestamp, partitio
   out.zigzag(timestamp ?? ABSENT);
   out.zigzag(partition ?? ABSENT);
   out.zigzag(headers?.length ?? 0);
-  for (const header of headers ?? []) {
+  if (headers === undefined) return;
+  for (const header of headers) {
     writeBytes(out, header.key);
     writeBytes(out, header.value);
   }
@@ -106,6 +110,12 @@ function writeRecord(out: ByteWriter, { key, value, headers, timestamp, partitio
 function writeBytes(out: ByteWriter, bytes: Uint8Array | null): void {
   out.zigzag(bytes?.length ?? ABSENT);
   if (bytes !== null) out.bytes(bytes);
+}
+
+function readRecords(bytes: Uint8Array): PlacedRecord[] {
+  const records: PlacedRecord[] = [];
+  for (const source = new ByteSource(bytes); source.left > 0; ) records.push(readRecord(source));
+  return records;
 }
 
 function readRecord(source: ByteSource): PlacedRecord {

@@ -13,10 +13,13 @@ import {
   toShownFloat32,
   toShownInteger,
 } from "../shown-value.ts";
+import { requireTimeLimit } from "../time-limit.ts";
 import { isUnambiguous, outlineOf } from "./avro-branches.ts";
 import type { AvroLayout, FieldLayout } from "./avro-layout.ts";
 import { describeAllowed, simpleValue } from "./avro-values.ts";
 
+/** Number of elements up to which a value is surely checked within tens of ms, even if all are decimals. */
+const QUICK_ELEMENTS = 2_000;
 const BOOLEANS = [false, true];
 
 /** Decodes a value. Throws a `DecodingError` if the bytes do not match the type. */
@@ -67,7 +70,7 @@ class AvroReader {
       }
       case "record": {
         const { fields } = layout;
-        const members = newObject();
+        const members: Record<string, ShownValue> = { ...layout.blankRecord };
         this.countElements(fields.length);
         for (const field of fields) members[field.name] = this.read(field.layout, nextDepth(depth));
         return members;
@@ -140,8 +143,11 @@ class AvroReader {
   }
 
   private countElements(count: number): void {
-    const max = MAX_ELEMENTS + this.source.bytes.length;
     this.elements += count;
+    if (this.elements <= QUICK_ELEMENTS) return;
+    // A few bytes can declare many elements.
+    requireTimeLimit();
+    const max = MAX_ELEMENTS + this.source.bytes.length;
     if (this.elements > max) throw new DecodingError(`it has more than ${max} elements`);
   }
 }
