@@ -18,6 +18,8 @@ const USE_CASES = {
   embedded: ["cluster/in-process/in-process-cluster"],
   registry: ["registry/server"],
   codecs: ["schemas/codec"],
+  protobuf: ["schemas/protobuf/proto-codec"],
+  json: ["schemas/json/json-codec"],
   protocol: ["core/protocol/index"],
   backup: [
     ...["cli/backup/command", "cli/backup/actions", "backup/create", "cli/backup/restore", "backup/restore"],
@@ -46,8 +48,6 @@ const EVERYDAY = {
   // `produce` and `consume` load these only for an input or a schema that needs them.
   imports: ["cli/input/csv-records", "cli/input/import-check"],
   schemas: ["admin/registry/record-encoder", "schemas/avro/avro-codec"],
-  protobuf: ["schemas/protobuf/proto-codec"],
-  json: ["schemas/json/json-codec"],
 };
 
 /** Further commands that become scripts. They split no file of the everyday commands. */

@@ -18,7 +18,12 @@ export async function loadCodec(type: string, text: string, references: readonly
 }
 
 /** Returns the codec of a schema. `format` is undefined if `type` is unknown. */
-export function codecIn(format: Format | undefined, type: string, text: string, references: readonly Reference[]): Codec {
+export function codecIn(
+  format: Format | undefined,
+  type: string,
+  text: string,
+  references: readonly Reference[],
+): Codec {
   if (format === undefined) throw new SchemaError(`the type ${type} is not supported`);
   const codec = format(text, references);
   return {

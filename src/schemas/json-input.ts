@@ -15,16 +15,26 @@ const MANY_DIGITS = new RegExp(`\\d{${DIGIT_STRIDE}}`, "y");
  * `EncodingError` if the text is invalid or exceeds a limit, and keep the last value of a name that repeats.
  */
 export class JsonInput {
-  readonly text: string;
+  private source: string | (() => string);
+  private readonly knownTree: Json | undefined;
   /** Returns whether a name may repeat in the parsed text; null before it is parsed. */
   private hasRepeats: (() => boolean) | boolean | null = null;
 
-  constructor(text: string) {
-    this.text = text;
+  /** A caller that has the tree passes it too, with a function that prints the text on demand. */
+  constructor(text: string | (() => string), tree?: Json) {
+    this.source = text;
+    this.knownTree = tree;
+    if (tree !== undefined) this.hasRepeats = false;
+  }
+
+  get text(): string {
+    if (typeof this.source !== "string") this.source = this.source();
+    return this.source;
   }
 
   /** Returns the value with the digits of its numbers and the order of its keys. */
   tree(): Json {
+    if (this.knownTree !== undefined) return this.knownTree;
     const parser = new JsonParser(this.text);
     try {
       const value = parser.parse();

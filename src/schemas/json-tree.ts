@@ -28,9 +28,10 @@ interface JsonOptions {
   readonly ignoresTrailingText?: boolean;
 }
 
-const MAX_KEPT_NAME_CHARS = 64;
-/** Recent names by their hash. A `Map` finds such a string without hashing it again. */
-const KEPT_NAMES: string[] = new Array(1024).fill("");
+/** Recent names, by their place and first characters. A `Map` takes such a string without hashing it again. */
+const KEPT_NAMES: string[] = new Array(512).fill("");
+/** A name is a slice, which keeps its whole text in memory. */
+const MAX_KEPT_TEXT_CHARS = 16 * 1024;
 const MAX_DIGITS = 1000;
 const MAX_EXPONENT_DIGITS = 9;
 /** Length from which `JSON.parse` checks a string faster than a loop does. */
@@ -89,7 +90,7 @@ export class JsonParser {
     let count = 0;
     do {
       if (this.peek() !== QUOTE) throw this.unexpected("a string");
-      const name = this.readName();
+      const name = this.readName(depth * 53 + count);
       if (!this.accept(COLON)) throw this.unexpected("a colon");
       members.set(name, this.readValue(depth));
       count++;
@@ -109,21 +110,21 @@ export class JsonParser {
     return items;
   }
 
-  /** Like `readString`, but returns the same string for a name that was seen recently. */
-  private readName(): string {
+  /** Like `readString`, but reuses a name that was recently at the same `place`. */
+  private readName(place: number): string {
     const { text } = this;
     const from = this.at + 1;
-    let hash = 0;
-    for (let at = from, limit = Math.min(text.length, from + MAX_KEPT_NAME_CHARS); at < limit; at++) {
-      const code = text.charCodeAt(at);
-      if (code === QUOTE) {
-        this.at = at + 1;
-        return keptName(text, from, at, hash & (KEPT_NAMES.length - 1));
-      }
-      if (code === BACKSLASH || code < SPACE) break;
-      hash = (Math.imul(hash, 31) + code) | 0;
+    const slot = ((place * 31 + this.codeAt(from)) * 31 + this.codeAt(from + 1)) & (KEPT_NAMES.length - 1);
+    const kept = KEPT_NAMES[slot];
+    const end = from + kept.length;
+    if (this.codeAt(end) === QUOTE && text.slice(from, end) === kept) {
+      this.at = end + 1;
+      return kept;
     }
-    return this.readString();
+    const name = this.readString();
+    const hasEscapes = name.length < this.at - from - 1;
+    if (!hasEscapes && text.length <= MAX_KEPT_TEXT_CHARS) KEPT_NAMES[slot] = name;
+    return name;
   }
 
   private readString(): string {
@@ -210,15 +211,6 @@ export class JsonParser {
     const found = at < text.length ? JSON.stringify(text.slice(at, at + 12)) : "the end";
     return new SchemaError(`expected ${expected} at ${describePosition(text, at)}, but found ${found}`);
   }
-}
-
-function keptName(text: string, from: number, to: number, slot: number): string {
-  const kept = KEPT_NAMES[slot];
-  let isSame = kept.length === to - from;
-  for (let at = 0; isSame && at < kept.length; at++) isSame = kept.charCodeAt(at) === text.charCodeAt(from + at);
-  // A slice would keep the whole text in memory, but the result of `JSON.parse` is a copy.
-  if (!isSame) KEPT_NAMES[slot] = JSON.parse(text.slice(from - 1, to + 1)) as string;
-  return KEPT_NAMES[slot];
 }
 
 /** Returns the position after the comment at `at`, or `at` if no complete comment starts there. */

@@ -78,10 +78,12 @@ export function parseScaled(value: unknown, scale: number): bigint | undefined {
 
 /** Parses an integer of `bits` bits. The result is a bigint only if it is not a safe integer. */
 export function parseInteger(value: unknown, bits: 32 | 64, isSigned: boolean): number | bigint | undefined {
-  const short = shortInteger(numberText(value));
+  const short = shortDecimal(numberText(value));
   if (short !== undefined) {
+    if (!Number.isInteger(short)) return undefined;
     const fits = bits === 64 ? isSigned || short >= 0 : short === (isSigned ? short | 0 : short >>> 0);
-    return fits ? short : undefined;
+    // Adding 0 turns −0 into 0.
+    return fits ? short + 0 : undefined;
   }
   const found = parseScaled(value, 0);
   if (found === undefined || found !== (isSigned ? BigInt.asIntN(bits, found) : BigInt.asUintN(bits, found)))
@@ -89,25 +91,32 @@ export function parseInteger(value: unknown, bits: 32 | 64, isSigned: boolean): 
   return Number.isSafeInteger(Number(found)) ? Number(found) : found;
 }
 
-/** Parses an optional minus sign and up to 15 digits. */
-function shortInteger(text: string): number | undefined {
-  const first = text.startsWith("-") ? 1 : 0;
-  if (text.length === first || text.length > first + 15) return undefined;
-  let value = 0;
-  for (let at = first; at < text.length; at++) {
-    const digit = text.charCodeAt(at) - 48;
-    if (digit < 0 || digit > 9) return undefined;
-    value = value * 10 + digit;
-  }
-  return first === 0 ? value : 0 - value;
-}
-
 /** Parses a number within the range of its type. JSON has neither NaN nor Infinity, so these are strings. */
 export function parseFloatValue(value: unknown, type: "float" | "double"): number | undefined {
   const text = numberText(value);
+  const short = shortDecimal(text);
+  if (short !== undefined) return short;
   const number = Number(text);
   if (Number.isFinite(type === "float" ? Math.fround(number) : number)) return DECIMAL.test(text) ? number : undefined;
   return /^(NaN|-?Infinity)$/.test(text) ? number : undefined;
+}
+
+/** Parses up to 15 digits with an optional sign and point. Both operands of the division are exact, so it rounds correctly. */
+function shortDecimal(text: string): number | undefined {
+  const { length } = text;
+  const first = text.charCodeAt(0) === 45 ? 1 : 0;
+  if (length === first || length > first + 15) return undefined;
+  let digits = 0;
+  let divisor = 0;
+  for (let at = first; at < length; at++) {
+    const code = text.charCodeAt(at);
+    if (code >= 48 && code <= 57) {
+      digits = digits * 10 + (code - 48);
+      divisor *= 10;
+    } else if (code === 46 && divisor === 0 && at > first && at < length - 1) divisor = 1;
+    else return undefined;
+  }
+  return (first === 0 ? digits : -digits) / (divisor || 1);
 }
 
 function numberText(value: unknown): string {

@@ -44,6 +44,8 @@ export class RecordDecoder {
   private registry: SchemaRegistry | null = null;
   /** The record for which schemas were loaded last. It is not delayed again, even if that failed. */
   private prepared = "";
+  /** The subjects of the last record's topic. */
+  private subjects = { topic: "", key: "-key", value: "-value" };
 
   constructor(access: RegistryAccess | SchemaRegistry, options: DecoderOptions = {}) {
     this.access = access;
@@ -58,7 +60,7 @@ export class RecordDecoder {
     for (const part of this.parts) {
       const named = framed(record, part);
       if (named?.id == null) continue;
-      const key = { id: named.id, subject: `${record.topic}-${part}`, isGuess: isGuess(named) };
+      const key = { id: named.id, subject: this.subjectOf(record, part), isGuess: isGuess(named) };
       if (!this.registry?.isLoaded(key) && this.fruitlessLookups[part]++ < MAX_FRUITLESS_LOOKUPS) keys.push(key);
     }
     if (keys.length === 0 || this.prepared === placeOf(record)) return null;
@@ -84,7 +86,10 @@ export class RecordDecoder {
     for (const part of this.parts) {
       const named = framed(record, part);
       if (named === null || this.registry === null) continue;
-      const { json, problem, type, doubt, isRenumbered } = this.registry.decodeToJson(named, `${record.topic}-${part}`);
+      const { json, problem, type, doubt, isRenumbered } = this.registry.decodeToJson(
+        named,
+        this.subjectOf(record, part),
+      );
       if (problem === null) {
         decoded[part] = json;
         this.fruitlessLookups[part] = 0;
@@ -110,10 +115,15 @@ export class RecordDecoder {
       reason: decoded.problem?.slice(decoded.problem.indexOf(": ") + 2),
       logicalValues: (part) => {
         const named = decoded[part] === undefined ? null : framed(record, part);
-        return named && this.registry?.logicalValues(named, `${record.topic}-${part}`);
+        return named && this.registry?.logicalValues(named, this.subjectOf(record, part));
       },
     };
   };
+
+  private subjectOf({ topic }: ReadRecord, part: SchemaPart): string {
+    if (topic !== this.subjects.topic) this.subjects = { topic, key: `${topic}-key`, value: `${topic}-value` };
+    return part === "key" ? this.subjects.key : this.subjects.value;
+  }
 
   private noteNumbering(id: number | string | null, doubt: string | undefined, evidence: string | undefined): void {
     const before = this.numberings.get(id) ?? {};

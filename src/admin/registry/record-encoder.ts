@@ -11,8 +11,13 @@ import { type SchemaEncoder, SchemaRegistry } from "./schema-registry.ts";
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true });
 
+export type JsonRecord = Omit<RecordInput, "value"> & { readonly value: Uint8Array | JsonInput | null };
+
 /** Encodes the JSON in a record's key and value. Throws a `Failure` that names the record as `place`, which may be its number. */
-export type RecordEncoder = <R extends RecordInput>(record: R, place: string | number) => R;
+export type RecordEncoder = <R extends JsonRecord>(
+  record: R,
+  place: string | number,
+) => Omit<R, "value"> & Pick<RecordInput, "value">;
 
 interface SchemaChoices {
   readonly schema?: string;
@@ -42,7 +47,10 @@ export async function recordSchemas(
     encode: (record, place) => ({
       ...record,
       key: key && record.key ? encodePart(key, record.key, "key", place) : record.key,
-      value: value && record.value ? encodePart(value, record.value, "value", place) : record.value,
+      value:
+        value && record.value
+          ? encodePart(value, record.value, "value", place)
+          : (record.value as RecordInput["value"]),
     }),
     decode: async (record) => ({
       key: await decodePart(registry, keySchema, record, "key"),
@@ -96,12 +104,12 @@ async function decodePart(
 
 function encodePart(
   { encode, choice }: ChosenEncoder,
-  json: Uint8Array,
+  json: Uint8Array | JsonInput,
   part: SchemaPart,
   place: string | number,
 ): Uint8Array {
   try {
-    const input = new JsonInput(textOf(json));
+    const input = json instanceof JsonInput ? json : new JsonInput(textOf(json));
     const encoded = encode(input);
     const repeated = input.repeatedName();
     if (repeated !== null)

@@ -155,7 +155,8 @@ export class SchemaRegistry {
 
   /** Returns whether a schema, or the reason why it is missing, is in memory. */
   isLoaded(key: SchemaKey): boolean {
-    return wallMs() <= (this.known.get(cacheKey(key))?.until ?? 0);
+    const until = this.known.get(cacheKey(key))?.until ?? 0;
+    return until === Number.POSITIVE_INFINITY || wallMs() <= until;
   }
 
   /** Loads the schemas that are not in memory yet. Never throws; `decode` reports the errors. */
@@ -489,9 +490,16 @@ function unsupportedRule({ name, type }: Rule): string {
   return `its rule ${name} (${type}) transforms the data, and Holdfast cannot apply rules`;
 }
 
+/** The last two results of `cacheKey`, which are usually those of a record's key and value. */
+const recentKeys: (SchemaKey & { readonly name: string })[] = [];
+
 function cacheKey({ id, subject }: SchemaKey): string {
   // A GUID identifies the same schema in every context, but an id does not.
-  return typeof id === "string" ? id : `${id} ${subject}`;
+  if (typeof id === "string") return id;
+  // A new string would have to be hashed for each record.
+  for (const each of recentKeys) if (each.id === id && each.subject === subject) return each.name;
+  if (recentKeys.unshift({ id, subject, name: `${id} ${subject}` }) > 2) recentKeys.pop();
+  return recentKeys[0].name;
 }
 
 function asEncodingError(error: unknown): unknown {

@@ -17,8 +17,8 @@ import { nonEmpty, schemaRegistryOption, topicName, wholeNumber } from "../optio
 import { stopOnClosedPipe } from "../output/closed-pipe.ts";
 import { GapNotes } from "../output/gap-notes.ts";
 import { acceptIncompleteOption, endIncomplete, INCOMPLETE_EXIT_CODE } from "../output/incomplete-read.ts";
-import { note, printBytes, queueBytes } from "../output/output.ts";
-import { keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.ts";
+import { note } from "../output/output.ts";
+import { keySeparatorOption, type RecordFormat, recordPrinter } from "../output/record-output.ts";
 import { formatOption, readerFor, withReaders } from "../part-decoder.ts";
 import type { RegistryChoice } from "../which-registry.ts";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.ts";
@@ -162,11 +162,10 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
         readers,
         keyFormat === "text" ? ["key", "value"] : ["value"],
       );
-      const format = recordFormatter({ ...options, keyFormat }, decoder);
       // A share group accepts a record only if it was printed without an error.
-      const write = options.share === undefined ? queueBytes : printBytes;
+      const print = recordPrinter({ ...options, keyFormat }, decoder, options.share === undefined);
       const show = (record: ReadRecord): boolean => {
-        write(format(record));
+        print(record);
         return --remaining > 0;
       };
       const [{ ReplicaReads }, { openTransactionNote }] = await Promise.all([

@@ -1,5 +1,7 @@
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { JsonInput } from "../../schemas/json-input.ts";
 import { isJson } from "../../schemas/json-text.ts";
+import type { JsonObject } from "../../schemas/json-tree.ts";
 import type { FieldOutline, Outline } from "../../schemas/outline.ts";
 import type { HeaderClues } from "./csv-layout.ts";
 import { CsvNumbers, type DecimalMark } from "./csv-numbers.ts";
@@ -29,12 +31,17 @@ const FALSE = /^(false|f|no|n|0|falsch|faux|falso|onwaar)$/i;
 const NO_VALUE = /^(|null|\\N|#?N\/A|NA)$/i;
 const TIME_KINDS = ["date", "instant", "local", "time"] as const;
 
+/** A number, an array or an object, which stays as it is written. */
+interface Written {
+  readonly json: string;
+}
+
+type CellValue = string | boolean | null | Written;
+
 /** A column that is not left out, with the facts about its field that each cell needs. */
 interface Column {
   readonly at: number;
   readonly field: FieldOutline;
-  /** The field's name as JSON, and a colon. */
-  readonly prefix: string;
   /** The field's symbols by their lower-case form. */
   readonly symbols: ReadonlyMap<string, readonly string[]>;
   readonly timeKinds: readonly (typeof TIME_KINDS)[number][];
@@ -63,13 +70,15 @@ export class CsvFields {
   }
 
   /** Throws a `Failure` if a cell is ambiguous. An invalid cell stays a string, which the schema then rejects. */
-  toJson(cells: readonly string[]): string {
-    let members = "";
+  toJson(cells: readonly string[]): JsonInput {
+    const members = new Map<string, CellValue>();
+    let needsParsing = false;
     for (const column of this.columns) {
-      const json = this.convert(cells[column.at], column);
-      if (json !== undefined) members += (members === "" ? "" : ",") + column.prefix + json;
+      const value = this.convert(cells[column.at], column);
+      if (value !== undefined) members.set(column.field.name, value);
+      needsParsing ||= isWritten(value);
     }
-    return `{${members}}`;
+    return new JsonInput(() => printMembers(members), needsParsing ? undefined : (members as JsonObject));
   }
 
   private noteOnce(subject: string, text: string): void {
@@ -77,41 +86,52 @@ export class CsvFields {
     this.noted.add(subject);
   }
 
-  /** Returns a cell as JSON; undefined to omit the field. */
-  private convert(cell: string, { field, symbols, timeKinds, isNumeric }: Column): string | undefined {
-    if (field.takesText(cell)) return JSON.stringify(cell);
+  /** Returns the value of a cell; undefined to omit the field. */
+  private convert(cell: string, { field, symbols, timeKinds, isNumeric }: Column): CellValue | undefined {
+    if (field.takesText(cell)) return cell;
     const { name, kinds } = field;
     const text = cell.trim();
-    if (text !== "" && text !== cell && field.takesText(text)) return JSON.stringify(text);
+    if (text !== "" && text !== cell && field.takesText(text)) return text;
     const similar = symbols.size === 0 ? undefined : symbols.get(text.toLowerCase());
-    if (similar?.length === 1) return JSON.stringify(similar[0]);
-    if (NO_VALUE.test(text)) {
-      if (kinds.has("null")) return "null";
+    if (similar?.length === 1) return similar[0];
+    if (text.length <= 4 && NO_VALUE.test(text)) {
+      if (kinds.has("null")) return null;
       if (field.isOptional && (text === "" || /^(null|\\N)$/i.test(text))) return undefined;
     }
     for (const kind of timeKinds) {
       const written = isNumeric ? text : this.serials.read(text, name, kind);
       const time = this.times.read(written, name, kind);
-      if (time !== undefined) return JSON.stringify(time);
+      if (time !== undefined) return time;
       // The number must not reach the schema, which would count it from 1970.
       if (written !== text)
         throw new Failure(`${name} is ${text}, which is ${written}; expected a ${kind}.`, "", ExitCode.usage);
     }
-    if (kinds.has("number") && /^-?inf$/i.test(text) && this.quotesNumbers) return `"${text.slice(0, -3)}Infinity"`;
+    if (text.length <= 4 && /^-?inf$/i.test(text) && kinds.has("number") && this.quotesNumbers)
+      return `${text.slice(0, -3)}Infinity`;
     const number = isNumeric ? this.numbers.read(text, name, !kinds.has("number")) : undefined;
-    if (number !== undefined) return this.quotesNumbers ? `"${number}"` : number;
-    if (kinds.has("boolean") && (TRUE.test(text) || FALSE.test(text))) return String(TRUE.test(text));
+    if (number !== undefined) return this.quotesNumbers ? number : { json: number };
+    if (kinds.has("boolean") && (TRUE.test(text) || FALSE.test(text))) return TRUE.test(text);
     const isNested = (kinds.has("list") && text.startsWith("[")) || (kinds.has("object") && text.startsWith("{"));
-    return isNested && isJson(text) ? text : JSON.stringify(text === "" ? cell : text);
+    return isNested && isJson(text) ? { json: text } : text || cell;
   }
 }
 
+function isWritten(value: CellValue | undefined): value is Written {
+  return typeof value === "object" && value !== null;
+}
+
+function printMembers(members: ReadonlyMap<string, CellValue>): string {
+  let json = "";
+  for (const [name, value] of members)
+    json += `${json === "" ? "" : ","}${JSON.stringify(name)}:${isWritten(value) ? value.json : JSON.stringify(value)}`;
+  return `{${json}}`;
+}
+
 function columnOf(field: FieldOutline, at: number): Column {
-  const { name, kinds, symbols } = field;
+  const { kinds, symbols } = field;
   return {
     at,
     field,
-    prefix: `${JSON.stringify(name)}:`,
     symbols: Map.groupBy(new Set(symbols), (each) => each.toLowerCase()),
     timeKinds: TIME_KINDS.filter((kind) => kinds.has(kind)),
     isNumeric: kinds.has("number") || kinds.has("integer"),

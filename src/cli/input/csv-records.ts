@@ -1,3 +1,4 @@
+import type { JsonRecord } from "../../admin/registry/record-encoder.ts";
 import { RECORD_COLUMNS, unmarkText } from "../../admin/spreadsheet-text.ts";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { counted } from "../../core/base/text.ts";
@@ -84,7 +85,7 @@ class Columns {
   private readonly converter: RecordConverter<CsvRow>;
   private names: readonly string[] | null = null;
   /** Converts the cells of a row to the record's value. */
-  private toJson: (cells: readonly string[]) => string = () => "";
+  private toValue: (cells: readonly string[]) => JsonRecord["value"] = () => null;
   private keyIndex = -1;
   /** Whether this is the console's table of records, whose cells may be marked as text. */
   private isCopiedTable = false;
@@ -145,14 +146,14 @@ class Columns {
         `To leave out the lines above it, use --header-line ${layout.headerLine}.`,
       );
     const kept = names.map((name, at) => (name === "" || skipped.includes(at) ? null : name));
-    if (format.outline === undefined) this.toJson = textObjects(kept);
+    if (format.outline === undefined) this.toValue = textObjects(kept);
     else {
       const fields = new CsvFields(kept, format.outline, {
         ...format,
         separator: layout.separator,
         keyIndex: this.keyIndex,
       });
-      this.toJson = (row) => {
+      this.toValue = (row) => {
         this.checkUnnamed(row);
         return fields.toJson(row);
       };
@@ -169,9 +170,9 @@ class Columns {
       );
   }
 
-  private toRecord(cells: readonly string[], names: readonly string[]): RecordInput {
+  private toRecord(cells: readonly string[], names: readonly string[]): JsonRecord {
     const { keyIndex, format } = this;
-    if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== "")) {
+    if (cells.length < names.length || cells.findLastIndex((cell) => cell.trim() !== "") >= names.length) {
       const separator = separatorName(this.layout.separator);
       throw new Failure(
         `this row has ${cells.length === 1 ? "1 cell" : `${cells.length} cells`}, but the header in line ${this.layout.headerLine} has ${names.length}: ${abbreviate(cells.join(this.layout.separator))}`,
@@ -185,7 +186,7 @@ class Columns {
       const isString = format.takesKey?.(cell) === false && format.takesKey(quoted);
       key = keyBytes(Buffer.from(isString ? quoted : cell), format.keyFormat);
     }
-    return { key, value: Buffer.from(this.toJson(cells)), headers: format.headers };
+    return { key, value: this.toValue(cells), headers: format.headers };
   }
 }
 
@@ -198,12 +199,12 @@ function isColumnNumber(column: string, names: readonly string[]): boolean {
 }
 
 /** Returns a function that converts a row to an object of strings. It omits the columns whose name is null. */
-function textObjects(names: readonly (string | null)[]): (cells: readonly string[]) => string {
+function textObjects(names: readonly (string | null)[]): (cells: readonly string[]) => Uint8Array {
   const members = names.flatMap((name, at) => (name === null ? [] : { prefix: `${JSON.stringify(name)}:`, at }));
   return (cells) => {
     let json = "";
     for (const { prefix, at } of members) json += (json === "" ? "" : ",") + prefix + JSON.stringify(cells[at]);
-    return `{${json}}`;
+    return Buffer.from(`{${json}}`);
   };
 }
 

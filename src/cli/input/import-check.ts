@@ -19,7 +19,7 @@ export async function importCheck(
   admin: Admin,
   topic: string,
   { keepPartitions, newTimestamps, acceptExpiry }: ProduceOptions,
-): Promise<(record: PlacedRecord) => void> {
+): Promise<(record: Pick<PlacedRecord, "timestamp" | "partition">) => void> {
   const lossAt = newTimestamps ? null : await timestampCheck(admin, topic);
   const partitions = keepPartitions ? await expectedPartitions(admin, topic) : null;
   return ({ timestamp, partition = 0 }) => {

@@ -227,12 +227,12 @@ function readBatches(
   options: ProduceOptions,
   schemas: RecordSchemas | undefined,
   limits: LineLimits,
-  check?: (record: PlacedRecord) => void,
+  check?: (record: Pick<PlacedRecord, "timestamp" | "partition">) => void,
 ): Batches {
   const format = toLineFormat(options);
   const encode: Encode = (record, number) => {
     check?.(record);
-    return schemas?.encode(record, number) ?? record;
+    return schemas?.encode(record, number) ?? (record as RecordInput);
   };
   if (options.tombstone) return [[encode({ key: format.key, value: null, headers: format.headers }, 1)]];
   const encoder = new TextEncoder();

@@ -1,23 +1,24 @@
+import type { JsonRecord } from "../../admin/registry/record-encoder.ts";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { Failure } from "../../runtime/failure.ts";
 import { shareTimeLimit } from "../../schemas/time-limit.ts";
 
 /** Applies the schemas to a record, which has this number in the input. Throws a `Failure` if it does not match. */
-export type Encode = (record: RecordInput, number: number) => RecordInput;
+export type Encode = (record: JsonRecord, number: number) => RecordInput;
 
 /** Converts the lines, JSON values or rows of one input to encoded records. */
 export class RecordConverter<Part extends { readonly line: number }> {
-  private readonly toRecord: (part: Part) => RecordInput | null;
+  private readonly toRecord: (part: Part) => JsonRecord | null;
   private readonly encode: Encode | undefined;
   private readonly explain: ((part: Part, failure: Failure) => Failure) | undefined;
   private count = 0;
 
   /**
-   * `toRecord` returns null to skip a part, and may be called twice for it. `explain` may replace the
+   * `toRecord` returns null to skip a part, and may be called twice for it. Without `encode`, its values must be bytes. `explain` may replace the
    * failure of a part by a better one.
    */
   constructor(
-    toRecord: (part: Part) => RecordInput | null,
+    toRecord: (part: Part) => JsonRecord | null,
     encode: Encode | undefined,
     explain?: (part: Part, failure: Failure) => Failure,
   ) {
@@ -38,7 +39,7 @@ export class RecordConverter<Part extends { readonly line: number }> {
         current = at;
         let count = recordsBefore[at];
         const record = this.toRecord(parts[at]);
-        if (record !== null) records[count++] = this.encode?.(record, this.count + count) ?? record;
+        if (record !== null) records[count++] = this.encode?.(record, this.count + count) ?? (record as RecordInput);
         recordsBefore[at + 1] = count;
       });
     } catch (error) {

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { ByteWriter } from "../../schemas/byte-writer.ts";
 import { type Codec, createCodec } from "../../schemas/codec.ts";
+import { JsonInput } from "../../schemas/json-input.ts";
 import { inputOf } from "./input.test.support.ts";
 import { type RecordInputOptions, recordsOf } from "./record-input.ts";
 
@@ -18,9 +21,12 @@ async function read(text: string | string[], codec: Codec | null, given: Partial
     outline: codec?.outline(),
     onNote: (note) => notes.push(note),
     encode(record) {
-      if (codec === null) return record;
+      if (codec === null) return record as RecordInput;
       try {
-        const { value } = codec.decode(codec.encode(Buffer.from(record.value as Uint8Array).toString()));
+        const given = record.value as Uint8Array | JsonInput;
+        const out = new ByteWriter();
+        codec.write(given instanceof JsonInput ? given : new JsonInput(Buffer.from(given).toString()), out, null);
+        const { value } = codec.decode(out.take());
         return { value: Buffer.from(JSON.stringify(value)), key: null };
       } catch (error) {
         throw new Failure((error as Error).message);

@@ -114,7 +114,7 @@ function writeBytes(out: ByteWriter, bytes: Uint8Array | null): void {
 
 function readRecords(bytes: Uint8Array): PlacedRecord[] {
   const records: PlacedRecord[] = [];
-  for (const source = new ByteSource(bytes); source.left > 0; ) records.push(readRecord(source));
+  for (const source = new ByteSource(bytes); source.left > 0;) records.push(readRecord(source));
   return records;
 }
 

@@ -1,4 +1,3 @@
-import { concatBytes } from "../../core/base/bytes.ts";
 import { escapeControls } from "../../core/base/control-characters.ts";
 import { withCommandPrefix } from "../invocation.ts";
 
@@ -16,23 +15,19 @@ export function printBytes(bytes: Uint8Array): boolean {
   return stdout.write(stdout.isTTY === true ? escapeControls(Buffer.from(bytes).toString()) : bytes);
 }
 
-const MAX_QUEUED_BYTES = 64 * 1024;
-const queued: Uint8Array[] = [];
-let queuedBytes = 0;
+/** Prints the output that a command still holds; null if there is none. */
+let printHeld: (() => void) | null = null;
 
-/**
- * Like `printBytes`, but joins records to save system calls. They are printed before the program waits for
- * anything or prints anything else.
- */
-export function queueBytes(bytes: Uint8Array): void {
-  if (queued.push(bytes) === 1) queueMicrotask(flushRecords);
-  queuedBytes += bytes.length;
-  if (queuedBytes >= MAX_QUEUED_BYTES) flushRecords();
+/** Calls `action` before the program waits for anything, or prints a line or a note. */
+export function printSoon(action: () => void): void {
+  if (printHeld === null) queueMicrotask(flushRecords);
+  printHeld = action;
 }
 
 function flushRecords(): void {
-  queuedBytes = 0;
-  if (queued.length > 0) printBytes(concatBytes(queued.splice(0)));
+  const action = printHeld;
+  printHeld = null;
+  action?.();
 }
 
 /** The codes of `bold` and `dim`, after `escapeControls`. */

@@ -4,9 +4,11 @@ import type { RecordDecoder } from "../../admin/registry/record-decoder.ts";
 import { ByteWriter } from "../../schemas/byte-writer.ts";
 import { formatKey, KEY_FORMATS, type KeyFormat } from "../input/number-keys.ts";
 import { separator } from "../options.ts";
+import { printBytes, printSoon } from "./output.ts";
 import { textOrBase64, withDecoded, withExactTimestamp } from "./record-text.ts";
 
 const LINE_FEED = 10;
+const MAX_HELD_BYTES = 48 * 1024;
 
 /** The options that say how records are printed. */
 export interface RecordFormat {
@@ -28,24 +30,51 @@ export function keyFormatOption(): Option {
     .default("text");
 }
 
-/**
- * Returns a function that formats a record as a line. When the program exits, a note counts the
- * records that became empty lines.
- */
-export function recordFormatter(
+/** Returns a function that prints a record. If `joinsLines`, lines are held briefly, to save system calls. */
+export function recordPrinter(
   options: RecordFormat,
-  decoder: Pick<RecordDecoder, "decode"> | null = null,
-): (record: ReadRecord) => Uint8Array {
+  decoder: Pick<RecordDecoder, "decode"> | null,
+  joinsLines: boolean,
+): (record: ReadRecord) => void {
+  const write = recordWriter(options, decoder);
   const out = new ByteWriter();
-  const endLine = (): Uint8Array => {
-    out.byte(LINE_FEED);
+  const flush = (): void => {
+    if (out.length === 0) return;
+    printBytes(out.peek());
+    // The stream keeps the bytes that it could not write at once.
+    if (process.stdout.writableLength > 0) out.take();
+    else out.rewind(0);
+  };
+  return (record) => {
+    write(record, out);
+    if (joinsLines && out.length < MAX_HELD_BYTES) printSoon(flush);
+    else flush();
+  };
+}
+
+/** Like `recordWriter`, but returns each line. */
+export function recordFormatter(options: RecordFormat): (record: ReadRecord) => Uint8Array {
+  const write = recordWriter(options, null);
+  const out = new ByteWriter();
+  return (record) => {
+    write(record, out);
     return out.take();
   };
+}
+
+/**
+ * Returns a function that appends a record as a line. When the program exits, a note counts the
+ * records that became empty lines.
+ */
+function recordWriter(
+  options: RecordFormat,
+  decoder: Pick<RecordDecoder, "decode"> | null,
+): (record: ReadRecord, out: ByteWriter) => void {
   if (options.json)
-    return (record) => {
+    return (record, out) => {
       const json = withExactTimestamp(JSON.stringify(toJson(record, options.keyFormat)), record);
       out.text(withDecoded(json, decoder?.decode(record)));
-      return endLine();
+      out.byte(LINE_FEED);
     };
   const keySeparator = options.keySeparator === undefined ? null : new TextEncoder().encode(options.keySeparator);
   let withoutValue = 0;
@@ -56,7 +85,7 @@ export function recordFormatter(
         : `${withoutValue} records have no value, so empty lines were printed`;
     if (withoutValue > 0) process.stderr.write(`${what} for ${withoutValue === 1 ? "it" : "them"}.\n`);
   });
-  return (record) => {
+  return (record, out) => {
     if (record.value === null) withoutValue++;
     const { key, value } = decoder?.decode(record) ?? {};
     if (keySeparator !== null) {
@@ -66,7 +95,7 @@ export function recordFormatter(
     }
     if (value) out.text(value);
     else if (record.value !== null) out.bytes(record.value);
-    return endLine();
+    out.byte(LINE_FEED);
   };
 }
 
