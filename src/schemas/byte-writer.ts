@@ -4,7 +4,7 @@ const FIRST_BLOCK_BYTES = 256;
 const MAX_BLOCK_BYTES = 64 * 1024;
 const MAX_VARINT_BYTES = 10;
 /** Length from which a call to Node's UTF-8 encoder is faster than copying ASCII in a loop. */
-const NATIVE_TEXT_CHARS = 48;
+const NATIVE_TEXT_CHARS = 32;
 
 /**
  * Writes one value after another into shared blocks of memory, so that neither a field nor a value

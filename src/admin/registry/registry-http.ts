@@ -1,7 +1,9 @@
 import { OWN_SOFTWARE } from "../../core/protocol/messages/18-api-versions.ts";
 import { Failure } from "../../runtime/failure.ts";
 import {
+  type ExchangeOptions,
   exchange,
+  type HttpRequest,
   type HttpOutcome,
   type HttpResponse,
   requestsRetry,
@@ -63,6 +65,7 @@ export class RegistryHttp {
    * until `until`, because each of a page's hundreds of requests would otherwise wait in turn.
    */
   private rateLimit: { readonly response: HttpResponse; readonly until: number } | null = null;
+  private redirects = false;
 
   constructor(access: RegistryAccess) {
     this.access = access;
@@ -136,7 +139,7 @@ export class RegistryHttp {
       // Do not wait for an unavailable server if there is another one.
       const isTransient = (response: HttpResponse): boolean =>
         requestsRetry(response) && (isLast || response.status < 500);
-      const outcome = await exchange(`${server.shownUrl}${path}`, request, { timeoutMs, tls: access.tls, isTransient });
+      const outcome = await this.send(`${server.shownUrl}${path}`, request, { timeoutMs, tls: access.tls, isTransient });
       if ("status" in outcome && isTransient(outcome)) {
         const quietMs = Math.min(MAX_QUIET_MS, Math.max(MIN_QUIET_MS, outcome.retryAfterMs ?? 0));
         this.rateLimit = { response: outcome, until: wallMs() + quietMs };
@@ -145,6 +148,16 @@ export class RegistryHttp {
       if (isWorking) this.servers = [...servers.slice(at), ...servers.slice(0, at)];
       if (isWorking || isLast) return [server, outcome];
     }
+  }
+
+  /** Reads without `fetch` unless the registry redirects, because loading `fetch` takes a command 0.1 s. */
+  private async send(url: string, request: HttpRequest, options: ExchangeOptions): Promise<HttpOutcome> {
+    if (request.method === "GET" && url.startsWith("http:") && !this.redirects) {
+      const outcome = await exchange(url, request, { ...options, maxBytes: Number.POSITIVE_INFINITY });
+      if ("reason" in outcome || outcome.location === undefined) return outcome;
+      this.redirects = true;
+    }
+    return exchange(url, request, options);
   }
 }
 
