@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SeededRandom } from "../core/base/random.ts";
+import { isJson } from "./json-text.ts";
+import { parseJsonTree, printJson } from "./json-tree.ts";
+import { parseFloatValue, parseInteger } from "./typed-value.ts";
+
+test("the parser accepts the same damaged texts as JSON.parse, with the same values", () => {
+  const random = new SeededRandom(1);
+  const valid = `{"ab":[-0.5e+3,10,true,null],"a\\"":{"ab\\n":"${"x".repeat(126)}é","abc":false,"":{}}, "ab\\\\":[]}`;
+  for (let round = 0; round < 500; round++) {
+    const at = random.below(valid.length);
+    const text = valid.slice(0, at) + random.pick([...'"\\\n ,:0e.-}]', ""]) + valid.slice(at + random.below(2));
+    if (isJson(text)) assert.deepEqual(JSON.parse(printJson(parseJsonTree(text))), JSON.parse(text), text);
+    else assert.throws(() => parseJsonTree(text), /expected .* at line \d+, column \d+/, text);
+  }
+});
+
+test("numbers with few digits have the same value as in JavaScript", () => {
+  const random = new SeededRandom(1);
+  for (let round = 0; round < 1000; round++) {
+    const text = ((random.fraction() - 0.5) * 10 ** random.below(10)).toFixed(random.below(9));
+    assert.equal(parseFloatValue(text, "double"), Number(text));
+    assert.equal(parseInteger(text, 64, true), Number.isInteger(Number(text)) ? Number(text) + 0 : undefined);
+  }
+});
