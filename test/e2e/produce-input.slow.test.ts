@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { mkdir, open, readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { CommandLine } from "../support/command-line.ts";
-import { MAIN, type Running } from "../support/main-process.ts";
+import { MAIN, NO_NAMED_CLUSTERS, type Running } from "../support/main-process.ts";
 import { unlessOnWindows } from "../support/windows.ts";
 
 // Tests that `produce` accepts common input file formats, and that `consume` returns their
@@ -50,6 +52,25 @@ test("`--keep-partitions` sends JSON records to the partitions that they name", 
   assert.equal((await cli.run(["consume", "placed", "--from-beginning", "--partition", "2"])).stdout, "0\n2\n");
   assert.match((await produce('{"value":1}')).stderr, /"partition" is missing, but must be a partition number/);
   assert.match((await produce('{"value":1,"partition":3}')).stderr, /has no partition 3; its last partition is 2/);
+});
+
+test("a large file arrives whole, even without a temporary folder, and leaves nothing behind", async () => {
+  const lines = Array.from({ length: 600 }, (_, at) => `"${at} ${"x".repeat(10_000)}"\n`).join("");
+  const [path, folder] = [join(cli.scratch, "large.json"), join(cli.scratch, "spool")];
+  await Promise.all([writeFile(path, lines), mkdir(folder)]);
+  for (const [topic, TMPDIR] of [
+    ["spooled", folder],
+    ["reread", path],
+  ]) {
+    await cli.out("topic", "create", topic);
+    await using file = await open(path);
+    const args = [MAIN, "produce", topic, "--input", "json-values", "--bootstrap-server", ready.bootstrapServers];
+    const env = { ...process.env, ...NO_NAMED_CLUSTERS, XDG_RUNTIME_DIR: cli.scratch, TMPDIR };
+    const { status, stderr } = spawnSync(process.execPath, args, { stdio: [file.fd], env, encoding: "utf8" });
+    assert.equal(status, 0, stderr);
+    assert.ok((await cli.out("consume", topic, "--from-beginning")) === lines, topic);
+  }
+  assert.deepEqual(await readdir(folder), []);
 });
 
 test("each row of a spreadsheet export becomes a keyed record", async () => {

@@ -164,7 +164,7 @@ test("produce checks a file before it sends the first record, from the position 
       await handle.close();
     }
   }
-  // A file of this size is read twice.
+  // A file of this size is read in many chunks.
   const large = `7,${"x".repeat(1000)}\n`.repeat(1100);
   const invalid = await produce(`${large}eight,x\n`);
   assert.equal(invalid.status, 2);

@@ -14,10 +14,8 @@ const UTF8 = new TextDecoder("utf-8", { fatal: true });
 export type JsonRecord = Omit<RecordInput, "value"> & { readonly value: Uint8Array | JsonInput | null };
 
 /** Encodes the JSON in a record's key and value. Throws a `Failure` that names the record as `place`, which may be its number. */
-export type RecordEncoder = <R extends JsonRecord>(
-  record: R,
-  place: string | number,
-) => Omit<R, "value"> & Pick<RecordInput, "value">;
+export type RecordEncoder = <R extends JsonRecord>(record: R, place: string | number) => Encoded<R>;
+type Encoded<R extends JsonRecord> = Omit<R, "value"> & { value: Uint8Array | Extract<R["value"], null> };
 
 interface SchemaChoices {
   readonly schema?: string;
@@ -50,7 +48,7 @@ export async function recordSchemas(
       value:
         value && record.value
           ? encodePart(value, record.value, "value", place)
-          : (record.value as RecordInput["value"]),
+          : (record.value as Encoded<typeof record>["value"]),
     }),
     decode: async (record) => ({
       key: await decodePart(registry, keySchema, record, "key"),

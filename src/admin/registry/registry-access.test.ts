@@ -4,6 +4,7 @@ import { CertificateAuthority } from "../../cluster/security/certificates.ts";
 import { mockService, ok } from "../../console/server/mock-service.test.support.ts";
 import { registryAccess } from "./registry-access.ts";
 import { RegistryHttp } from "./registry-http.ts";
+import { SchemaRegistry } from "./schema-registry.ts";
 
 async function serve(t: TestContext, ...how: Parameters<typeof mockService>): Promise<URL> {
   const { url, close } = await mockService(...how);
@@ -82,4 +83,14 @@ test("an invalid setting is rejected with an error that explains the problem", (
     ["schema.registry.ssl.keystore.key", "a", /client.properties: schema.registry.ssl.keystore.certificate.chain: /],
   ] as const)
     assert.throws(() => client([], { [name]: value }), message);
+});
+
+test("a registry's redirects are followed", async (t) => {
+  const url = await serve(t, ({ line }) =>
+    line.startsWith("GET /moved/")
+      ? ok({ id: 7, schema: '"int"' })
+      : { status: 307, answer: {}, headers: { Location: `/moved${line.slice("GET ".length)}` } },
+  );
+  const bytes = await new SchemaRegistry(url).encode({ subject: "s", version: "latest" }, "1");
+  assert.deepEqual([...bytes], [0, 0, 0, 0, 7, 2]);
 });

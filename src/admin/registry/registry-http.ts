@@ -3,8 +3,8 @@ import { Failure } from "../../runtime/failure.ts";
 import {
   type ExchangeOptions,
   exchange,
-  type HttpRequest,
   type HttpOutcome,
+  type HttpRequest,
   type HttpResponse,
   requestsRetry,
   retryAdvice,
@@ -139,7 +139,11 @@ export class RegistryHttp {
       // Do not wait for an unavailable server if there is another one.
       const isTransient = (response: HttpResponse): boolean =>
         requestsRetry(response) && (isLast || response.status < 500);
-      const outcome = await this.send(`${server.shownUrl}${path}`, request, { timeoutMs, tls: access.tls, isTransient });
+      const outcome = await this.send(`${server.shownUrl}${path}`, request, {
+        timeoutMs,
+        tls: access.tls,
+        isTransient,
+      });
       if ("status" in outcome && isTransient(outcome)) {
         const quietMs = Math.min(MAX_QUIET_MS, Math.max(MIN_QUIET_MS, outcome.retryAfterMs ?? 0));
         this.rateLimit = { response: outcome, until: wallMs() + quietMs };

@@ -44,3 +44,12 @@ test("an error names the path to its value through arrays, maps and unions", () 
     'a.k[1].__proto__ is "x"; expected a 32-bit integer.',
   );
 });
+
+test("a filter finds no logical value in an invalid value whose branch name looks like a key", () => {
+  const uuid = { type: "string", logicalType: "uuid" };
+  const fixed = { type: "fixed", name: "F", size: 16, logicalType: "uuid" };
+  for (const values of [fixed, { type: "int", logicalType: "date" }, { type: "array", items: "int" }]) {
+    const codec = createCodec("AVRO", JSON.stringify([uuid, { type: "map", values }]));
+    assert.equal(JSON.stringify(codec.logicalValues?.(Buffer.from("\0\x02x"))), '{"string":null}');
+  }
+});

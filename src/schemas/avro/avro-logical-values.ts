@@ -1,7 +1,7 @@
 // Avro's times and some other logical types are shown as they are stored. A filter also needs what they mean.
 
 import { newObject, type ShownValue } from "../shown-value.ts";
-import { isObject, parseBytes } from "../typed-value.ts";
+import { isObject, parseBytes, parseInteger } from "../typed-value.ts";
 import { outlineOf, readingsOf } from "./avro-branches.ts";
 import { type AvroLayout, layoutOf } from "./avro-layout.ts";
 import type { AvroType } from "./avro-types.ts";
@@ -11,14 +11,17 @@ export function logicalValues(layout: AvroLayout, value: ShownValue): ShownValue
   const { type } = layout;
   if (value === null) return null;
   if (type.kind === "union") return inUnion(layout, value);
-  if (type.kind === "array") return (value as ShownValue[]).map((each) => logicalValues(layout.element, each));
+  // An invalid value of a union may have been taken for another branch, so it need not have this type.
+  if (type.kind === "array")
+    return Array.isArray(value) ? value.map((each) => logicalValues(layout.element, each)) : null;
   if (type.kind === "map") return inFields(value, () => layout.element.type);
   if (type.kind === "record") return inFields(value, (name) => type.fields.get(name)?.type);
   if (layout.decimal !== null) return value;
   const format = layout.logical?.format;
   if (format === undefined) return null;
   const isInteger = type.kind === "int" || type.kind === "long";
-  return format(isInteger ? BigInt(value as number | string) : (parseBytes(value) as Uint8Array)) ?? null;
+  const stored = isInteger ? parseInteger(String(value), 64, true) : parseBytes(value);
+  return stored === undefined ? null : (format(typeof stored === "number" ? BigInt(stored) : stored) ?? null);
 }
 
 function inFields(value: ShownValue, typeOf: (name: string) => AvroType | undefined): ShownValue {
