@@ -124,6 +124,8 @@ function everydayChunkFor(useCases) {
   if (has("help", "serve")) return isInLibrary || has("console") ? chunk("base", 0) : chunk("help", 1);
   if (has("protocol")) return has("up") ? chunk("up-protocol", 2) : chunk("protocol", 3);
   const users = has("topics") ? ["topics"] : ["logins", "records", "reports"].filter((each) => has(each));
+  if (users.length === 0 && has("schemas", "imports"))
+    return has("schemas") ? chunk("schemas", 55) : chunk("imports", 56);
   const repairs = Object.keys(REPAIRS).filter((each) => has(each));
   const [name, rank] =
     users.length === 0

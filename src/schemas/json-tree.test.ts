@@ -7,7 +7,7 @@ import { parseFloatValue, parseInteger } from "./typed-value.ts";
 
 test("the parser accepts the same damaged texts as JSON.parse, with the same values", () => {
   const random = new SeededRandom(1);
-  const valid = `{"ab":[-0.5e+3,10,true,null],"a\\"":{"ab\\n":"${"x".repeat(126)}é","abc":false,"":{}}, "ab\\\\":[]}`;
+  const valid = `{"ab":[-0.5e+3,10,true,null],"a\\"":{"ab\\n":"${"x".repeat(78)}é","abc":false,"":{}}, "ab\\\\":[]}`;
   for (let round = 0; round < 500; round++) {
     const at = random.below(valid.length);
     const text = valid.slice(0, at) + random.pick([...'"\\\n ,:0e.-}]', ""]) + valid.slice(at + random.below(2));

@@ -35,7 +35,7 @@ const MAX_KEPT_TEXT_CHARS = 16 * 1024;
 const MAX_DIGITS = 1000;
 const MAX_EXPONENT_DIGITS = 9;
 /** Length from which `JSON.parse` checks a string faster than a loop does. */
-const NATIVE_STRING_CHARS = 128;
+const NATIVE_STRING_CHARS = 80;
 /** The result of `codeAt` at the end of the text. */
 const END = -1;
 const SPACE = 32;

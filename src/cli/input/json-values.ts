@@ -73,9 +73,10 @@ class JsonSplitter {
   /** Returns the values completed by `chunk`. */
   split(chunk: Uint8Array): JsonValue[] {
     const values: JsonValue[] = [];
+    const view = new DataView(chunk.buffer, chunk.byteOffset, chunk.length);
     let from = 0;
     for (let at = 0; at < chunk.length; at++) {
-      if (this.depth > 0 && !this.isEscaped) at = this.skipInside(chunk, at);
+      if (this.depth > 0 && !this.isEscaped) at = this.skipInside(chunk, view, at);
       if (at === chunk.length) break;
       const byte = chunk[at];
       if (byte === CARRIAGE_RETURN || (byte === LINE_FEED && !this.isAfterCarriageReturn)) this.line++;
@@ -174,12 +175,12 @@ class JsonSplitter {
    * Skips the strings, numbers and separators in an object or array, which are most bytes of the input.
    * Returns the position of the next byte that `endAfter` must see.
    */
-  private skipInside(chunk: Uint8Array, from: number): number {
+  private skipInside(chunk: Uint8Array, view: DataView, from: number): number {
     let { isInString, lastByte } = this;
     let at = from;
     for (; at < chunk.length; at++) {
       if (isInString) {
-        at = skipCharacters(chunk, at);
+        at = skipCharacters(chunk, view, at);
         if (at === chunk.length || chunk[at] !== QUOTE) break;
         isInString = false;
         continue;
@@ -214,8 +215,14 @@ class JsonSplitter {
 }
 
 /** Returns the position of the next quotation mark, backslash or control character in a string. */
-function skipCharacters(bytes: Uint8Array, from: number): number {
+function skipCharacters(bytes: Uint8Array, view: DataView, from: number): number {
   let at = from;
+  for (; at + 4 <= bytes.length; at += 4) {
+    const word = view.getInt32(at, true);
+    // In each term, a byte borrows from its top bit if it is a control character, a quotation mark or a backslash.
+    const borrows = (word - 0x2020_2020) | ((word ^ 0x2222_2222) - 0x0101_0101) | ((word ^ 0x5c5c_5c5c) - 0x0101_0101);
+    if ((borrows & ~word & 0x8080_8080) !== 0) break;
+  }
   for (const { length } = bytes; at < length; at++) {
     const byte = bytes[at];
     if (byte === QUOTE || byte === BACKSLASH || byte < SPACE) break;

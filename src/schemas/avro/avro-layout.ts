@@ -1,5 +1,5 @@
 import type { Json } from "../json-tree.ts";
-import { MAX_SCALE } from "../shown-value.ts";
+import { interned, MAX_SCALE } from "../shown-value.ts";
 import { parseScaled } from "../typed-value.ts";
 import { type LogicalType, logicalTypeOf } from "./avro-logical-types.ts";
 import { type AvroType, typeName } from "./avro-types.ts";
@@ -43,7 +43,7 @@ export class AvroLayout {
 
   constructor(type: AvroType) {
     this.type = type;
-    this.kind = interned(type.kind);
+    this.kind = interned(type.kind) as AvroType["kind"];
     this.name = interned(typeName(type));
     this.logical = logicalTypeOf(type);
     this.decimal = decimalOf(type);
@@ -88,9 +88,4 @@ export function decimalOf(type: AvroType): DecimalDigits | null {
     Number(parseScaled(type.properties.get(name), 0) ?? 0),
   );
   return scale >= 0 && scale <= MAX_SCALE ? { precision, scale } : null;
-}
-
-/** Returns the copy of a string that V8 uses for property names, which it compares by address. */
-function interned<T extends string>(text: T): T {
-  return Object.keys({ [text]: null })[0] as T;
 }
