@@ -33,6 +33,8 @@ export async function buildForm(write, flags = []) {
 export function nodeLicence() {
   const places = ["LICENSE", "../LICENSE", "../share/doc/node/LICENSE", "../share/doc/nodejs/copyright"];
   const found = places.map((place) => join(dirname(process.execPath), place)).find((path) => existsSync(path));
-  if (found === undefined) throw new Error(`${process.execPath} has no LICENSE file. Use an official release of Node.`);
-  return found;
+  if (found !== undefined) return found;
+  throw new Error(
+    `${process.execPath} has no licence in ${places.join(", ")}. Use an official release of Node, or build the image with \`docker build\`.`,
+  );
 }
