@@ -28,6 +28,9 @@ interface NewLimits {
 /**
  * Returns the records that a change of configs would give up, and changes nothing. Only Holdfast's brokers report
  * which of them would go at once. Throws a `Failure` if the cluster would reject the change.
+ *
+ * It counts the records beyond the new limit, not the segments that would go at once, because a topic whose week is in
+ * one open segment loses that week when the segment rolls. The client computes it, so it also works on Apache Kafka.
  */
 export async function previewConfigChange(
   admin: Admin,

@@ -71,6 +71,7 @@ export function placeRepeatably(
   const name = Uint8Array.from(topic.replace(NAMESPACE_PREFIX, ""), (character) => character.charCodeAt(0));
   const random = new SeededRandom((placement + SALT) * 2 ** 32 + crc32c(name, 0, name.length));
   // If every broker gets a replica, it must not matter whether a broker that has just died is fenced yet.
+  // Unlike in Apache Kafka, a new partition's first replica may then be fenced, and the next one leads.
   const ignoresFencing = replicationFactor === brokers.length && brokers.some(({ fenced }) => !fenced);
   const usable = ignoresFencing ? brokers.map((broker) => ({ ...broker, fenced: false })) : brokers;
   // Skip the first round, in which the replicas always follow each other in the order of their ids.

@@ -18,6 +18,7 @@ export interface WrittenPartition {
  * The bulk partitions then share a quarter of each response, in turns. An eighth shortens the others' tail by another
  * quarter, but costs the bulk producer 15 % more. Requests count, not batches, because a producer with keys sends small
  * batches. Offset commits and share state profit from the rule, but do not trigger it, which would gain only a sixth.
+ * Only the leader decides, so the rule also works with Apache Kafka's followers.
  *
  * A batch is never divided, so batches of a megabyte gain little, and so does a quiet topic that shares the bulk
  * producer's requests. Between distant brokers, the round trip limits bulk writes four times sooner, unless
