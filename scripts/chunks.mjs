@@ -34,11 +34,12 @@ const USE_CASES = {
 const EVERYDAY = {
   help: ["cli/main"],
   topics: ["cli/commands/topic", "cli/which-cluster", "admin/admin", "admin/topics/topics", "admin/topics/tiers"],
-  logins: ["cli/clusters-file", "admin/client/client-file", "admin/client/client-security"],
-  records: [
-    ...["cli/commands/produce", "cli/input/produce-run", "cli/commands/consume", "cli/consume-bounds"],
-    ...["cli/which-registry", "admin/client/record-ports", "admin/records/replica-reads"],
-    ...["admin/search/search-records", "admin/records/record-reader"],
+  names: ["cli/clusters-file"],
+  logins: ["admin/client/client-security"],
+  produce: ["cli/commands/produce", "cli/input/produce-run"],
+  consume: [
+    ...["cli/commands/consume", "cli/consume-bounds", "cli/which-registry", "admin/client/record-ports"],
+    ...["admin/records/replica-reads", "admin/search/search-records", "admin/records/record-reader"],
   ],
   reports: [
     ...["cli/commands/status", "admin/status", "admin/applications/applications", "cli/output/damage-text"],
@@ -123,14 +124,16 @@ function everydayChunkFor(useCases) {
   const isInLibrary = has("library", "embedded", "protocol", "registry", "codecs");
   if (has("help", "serve")) return isInLibrary || has("console") ? chunk("base", 0) : chunk("help", 1);
   if (has("protocol")) return has("up") ? chunk("up-protocol", 2) : chunk("protocol", 3);
-  const users = has("topics") ? ["topics"] : ["logins", "records", "reports"].filter((each) => has(each));
+  const users = has("topics")
+    ? ["topics"]
+    : ["names", "logins", "produce", "consume", "reports"].filter((each) => has(each));
   if (users.length === 0 && has("schemas", "imports"))
     return has("schemas") ? chunk("schemas", 55) : chunk("imports", 56);
   const repairs = Object.keys(REPAIRS).filter((each) => has(each));
   const [name, rank] =
     users.length === 0
       ? [repairs.join("-"), 80 - 10 * repairs.length]
-      : [users.join("-"), has("topics") ? 10 : 50 - 10 * users.length];
+      : [users.join("-"), has("topics") ? 10 : 50 - 5 * users.length];
   if (has("up")) return chunk(`${name}-up`, rank);
   if (isInLibrary) return chunk(`${name}-library`, rank + 1);
   return has("console") ? chunk(`${name}-console`, rank + 2) : chunk(name, rank + 3);

@@ -29,8 +29,6 @@ test("everyday commands load little code, and none of Node's large modules", asy
     NODE_DISABLE_COMPILE_CACHE: "1",
     // Under npm, a command that runs for 300 ms also loads the code that watches npm.
     npm_execpath: undefined,
-    HOLDFAST_CLUSTERS_FILE: undefined,
-    XDG_CONFIG_HOME: shell.scratch,
   };
   for (const [line, maxBytes] of [
     ["--help", 120_000],
