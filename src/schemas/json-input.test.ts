@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SeededRandom } from "../core/base/random.ts";
+import { ROOT } from "./json/json-index.ts";
+import { exactValue } from "./json/json-values.ts";
 import { JsonInput } from "./json-input.ts";
 
 /** Returns the error, or else the name that repeats. */
-function outcomeOf(text: string, parse: "plain" | "tree"): string | null {
+function outcomeOf(text: string, parse: "index" | "tree"): string | null {
   const input = new JsonInput(text);
   try {
     input[parse]();
@@ -18,8 +21,36 @@ test("both ways of parsing have the same limits, and find the same repeated name
   for (const count of [200, 201, 202])
     for (const inner of ["", "1"]) texts.push("[".repeat(count) + inner + "]".repeat(count));
   for (const exponent of ["e", "E-", "e+"]) for (const count of [9, 10]) texts.push(`1${exponent}${"1".repeat(count)}`);
-  for (const indent of [0, 1, 499, 500, 501])
-    for (const count of [1000, 1001])
-      for (const start of ["", "0."]) texts.push(" ".repeat(indent) + start + "1".repeat(count));
-  for (const text of texts) assert.equal(outcomeOf(text, "plain"), outcomeOf(text, "tree"), text);
+  for (const count of [1000, 1001]) for (const start of ["", "0."]) texts.push(start + "1".repeat(count));
+  for (const text of texts) assert.equal(outcomeOf(text, "index"), outcomeOf(text, "tree"), text);
+});
+
+const SEEDS = Number(process.env.HOLDFAST_SCHEMA_SEEDS ?? 100);
+/** "Az" and "BY" have the same hash. */
+const STRINGS = ['""', '"a"', '"\\u0061"', '"Az"', '"BY"', '"é😀"', '"\\"\\\\"', '"__proto__"', `"${"x".repeat(299)}"`];
+const WORDS = "null true false 0 -0 7 -12 1.0 1.5 15e-1 1E+2 9007199254740993 0.10000000000000000001".split(" ");
+
+function randomText(random: SeededRandom, depth: number): string {
+  const space = (): string => random.pick(["", "", " ", "\r\n\t"]);
+  const some = (item: () => string): string => Array.from({ length: random.below(5) }, item).join() + space();
+  const inner = (): string => space() + randomText(random, depth - 1) + space();
+  const kind = random.below(depth === 0 ? 2 : 5);
+  if (kind < 2) return random.pick(kind === 0 ? STRINGS : WORDS);
+  return kind === 2 ? `[${some(inner)}]` : `{${some(() => `${space()}${random.pick(STRINGS)}${space()}:${inner()}`)}}`;
+}
+
+test("the index of random and damaged texts has the values and errors of the tree", () => {
+  const wide = `{${Array.from({ length: 3000 }, (_, at) => `"f${at % 2999}":${at}`)}}`;
+  for (let seed = 0; seed <= 10 * SEEDS; seed++) {
+    const random = new SeededRandom(seed);
+    let text = seed === 0 ? wide : randomText(random, 3);
+    if (seed % 2 === 1) {
+      const at = random.below(text.length + 1);
+      text = text.slice(0, at) + random.pick(["", ...'{}[],:"\\-+.e01 \0']) + text.slice(at + random.below(2));
+    }
+    const outcome = outcomeOf(text, "tree");
+    assert.equal(outcomeOf(text, "index"), outcome, text);
+    if (outcome?.startsWith("Invalid JSON")) continue;
+    assert.deepEqual(new JsonInput(text).index().value(ROOT), exactValue(new JsonInput(text).tree()), text);
+  }
 });

@@ -32,8 +32,8 @@ interface JsonOptions {
 const KEPT_NAMES: string[] = new Array(512).fill("");
 /** A name is a slice, which keeps its whole text in memory. */
 const MAX_KEPT_TEXT_CHARS = 16 * 1024;
-const MAX_DIGITS = 1000;
-const MAX_EXPONENT_DIGITS = 9;
+export const MAX_DIGITS = 1000;
+export const MAX_EXPONENT_DIGITS = 9;
 /** Length from which `JSON.parse` checks a string faster than a loop does. */
 const NATIVE_STRING_CHARS = 80;
 /** The result of `codeAt` at the end of the text. */

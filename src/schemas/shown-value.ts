@@ -100,7 +100,7 @@ export interface DecodedValue {
   readonly name: string;
   /** May be a getter, which spreading the object does not copy. */
   readonly value: ShownValue;
-  /** The data as it was written; absent unless it is JSON. */
+  /** The data as it was written, without the spaces between its tokens; absent unless it is JSON. */
   readonly text?: string;
   /** Why the bytes may mean something else; absent if they cannot. */
   readonly doubt?: string;

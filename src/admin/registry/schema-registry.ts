@@ -6,7 +6,6 @@ import { ByteWriter } from "../../schemas/byte-writer.ts";
 import type { Codec } from "../../schemas/codec.ts";
 import { loadCodec } from "../../schemas/codec-loader.ts";
 import { JsonInput } from "../../schemas/json-input.ts";
-import { compactJson } from "../../schemas/json-text.ts";
 import { MISREADING_ADVICE } from "../../schemas/levels.ts";
 import { MAX_REFERENCES } from "../../schemas/limits.ts";
 import { indexBytes, protobufBody } from "../../schemas/message-index.ts";
@@ -290,7 +289,7 @@ export class SchemaRegistry {
     const { id, inHeader } = named;
     const { type, problem, decoded } = this.tryDecode(named, subject);
     const { name, text, doubt, isRenumbered } = decoded;
-    const json = text === undefined ? JSON.stringify(decoded.value) : compactJson(text);
+    const json = text ?? JSON.stringify(decoded.value);
     const about = { id, inHeader, type, problem, name, json };
     return (doubt ?? isRenumbered)
       ? { ...about, ...(doubt && { doubt }), ...(isRenumbered && { isRenumbered }) }

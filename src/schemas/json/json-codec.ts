@@ -1,9 +1,10 @@
 import type { FormatCodec } from "../codec.ts";
 import { JsonInput } from "../json-input.ts";
-import { quoteLongNumbers } from "../json-text.ts";
+import { compactJson, quoteLongNumbers } from "../json-text.ts";
 import { type DecodedValue, DecodingError, type ShownValue, toShownText } from "../shown-value.ts";
 import { requireTimeLimit } from "../time-limit.ts";
 import type { Reference } from "../typed-value.ts";
+import { JsonIndex } from "./json-index.ts";
 import { parseNodes, type Subschema } from "./json-nodes.ts";
 import { jsonOutline } from "./json-outline.ts";
 import { JsonValidator } from "./json-validator.ts";
@@ -38,12 +39,14 @@ export function jsonCodec(text: string, references: readonly Reference[]): Forma
     decode(bytes) {
       const whole = toShownText(bytes);
       const json = whole.startsWith("\uFEFF") ? whole.slice(1) : whole;
+      const { isValid, hasSpaces } = new JsonIndex(json);
       try {
-        JSON.parse(json);
+        // JSON that exceeds the limits of validation is still shown.
+        if (!isValid) JSON.parse(json);
       } catch (error) {
         throw new DecodingError((error as Error).message);
       }
-      return new DecodedJson(json);
+      return new DecodedJson(isValid && !hasSpaces ? json : compactJson(json));
     },
     write(input, out) {
       validator.check(schema(), input);

@@ -1,11 +1,12 @@
 // Chooses the error to show. A walk lists all mismatches, each followed by its causes.
 import { abbreviatedJson, EncodingError } from "../typed-value.ts";
+import type { JsonIndex, Node } from "./json-index.ts";
 import { NOTHING_ALLOWED } from "./json-rules.ts";
 
 /** A keyword that a part of a value violates. */
 export interface Mismatch {
   readonly keyword: string;
-  readonly value: unknown;
+  readonly node: Node;
   readonly reason: string;
   /** Path of the value, such as `items[0].sku`; "" for the outermost value. */
   readonly place: string;
@@ -15,9 +16,9 @@ export interface Mismatch {
 }
 
 /** Returns the error for the first invalid part of a value. */
-export function toEncodingError([first]: readonly Mismatch[]): EncodingError {
-  const { place, value, reason } = causeOf(first);
-  return new EncodingError(`${place === "" ? "The value" : place} is ${abbreviatedJson(value)}. ${reason}`);
+export function toEncodingError([first]: readonly Mismatch[], index: JsonIndex): EncodingError {
+  const { place, node, reason } = causeOf(first);
+  return new EncodingError(`${place === "" ? "The value" : place} is ${abbreviatedJson(index.value(node))}. ${reason}`);
 }
 
 /** Returns the mismatch itself, or if it has alternatives, that of the one which the value resembles. */

@@ -2,15 +2,13 @@
 import { invalid, type Json, requireStrings } from "../json-tree.ts";
 import { SchemaError } from "../limits.ts";
 import { requireTimeLimit } from "../time-limit.ts";
+import { ALL_TYPES, TYPE } from "./json-index.ts";
 import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.ts";
 import { BOUNDS, boundOf, itemKeywords } from "./json-shapes.ts";
 import { formatTest, patternTest, type TextTest } from "./json-texts.ts";
 import { type ExactNumber, equalityKey, exactNumber, exactValue, isSimple } from "./json-values.ts";
 
-/** A bit for each value of `type`. */
-export const TYPE = { null: 1, boolean: 2, integer: 4, number: 8, string: 16, array: 32, object: 64 } as const;
 const TYPE_BITS = new Map<unknown, number>(Object.entries(TYPE));
-const ALL_TYPES = 127;
 /** The reason for a mismatch with the schema `false`. */
 export const NOTHING_ALLOWED = "The schema does not allow it.";
 
@@ -52,6 +50,8 @@ export type GeneralRule =
 
 export interface Property {
   readonly name: string;
+  /** The code units of the name. */
+  readonly codes: readonly number[];
   /** Undefined if only `required` names the property. */
   readonly rules: Rules | undefined;
   readonly isRequired: boolean;
@@ -165,7 +165,7 @@ export class RuleBook {
     const general = [...this.generalRules(node)];
     const number = BOUNDS.number.flatMap((keyword) => {
       const limit = boundOf(node, keyword);
-      return limit === undefined ? [] : { keyword, limit: exactNumber(limit) };
+      return limit === undefined ? [] : { keyword, limit: exactNumber(limit.text) };
     });
     const [object, array, string] = [
       unlessEmpty(this.objectRules(node)),
@@ -222,10 +222,10 @@ export class RuleBook {
     const declared = this.convertMembers(node, "properties");
     const listed = this.orProblem(() => requireStrings(node.list("required"), "required"));
     const required = new Set(listed instanceof SchemaError ? [] : listed);
-    // The keys of an object are interned, so that they are compared with a value's keys by identity.
-    const names = Object.keys(Object.fromEntries([...declared.keys(), ...required].map((name) => [name, true])));
+    const names = [...new Set([...declared.keys(), ...required])];
     const inOrder = names.map((name, position) => ({
       name,
+      codes: name.split("").map((unit) => unit.charCodeAt(0)),
       rules: declared.get(name),
       isRequired: required.has(name),
       position,

@@ -127,7 +127,7 @@ test("a check requires a time limit only if the value makes it costly", () => {
     [{ pattern: "^.*,.*,.*;$" }, "a,b,c;", `${",".repeat(1000)};`],
     [{ items: { pattern: "^(a+)+$" } }, [], ["a"]],
     [{ items: { allOf: many(500, () => ({})) } }, [1], many(500, () => 1)],
-    [{ anyOf: [...many(100, () => ({ properties: { f0: false } })), true] }, { f0: 1 }, wide],
+    [{ anyOf: [...many(100, () => ({ properties: { f2999: false } })), true] }, { f0: 1 }, wide],
     [{ allOf: many(100, () => ({ uniqueItems: true })) }, [{}, []], [wide, {}]],
   ] as const)
     assert.deepEqual([isQuick(schema, cheap), isQuick(schema, costly)], [true, false], JSON.stringify(cheap));

@@ -1,4 +1,4 @@
-// The values that a JSON Schema checks: those of `JSON.parse`, in which a `LargeNumber` may replace a rounded number.
+// The values that a JSON Schema checks: those of `JSON.parse`, with a `LargeNumber` for each number beyond ±2^53.
 import { type Json, JsonNumber } from "../json-tree.ts";
 
 const NUMBER = /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i;
@@ -32,17 +32,13 @@ export class LargeNumber {
 
 export type ExactNumber = number | LargeNumber;
 
-/** Returns whether `JSON.parse` may have rounded an integer to this value. */
-export function mayBeRounded(value: unknown): boolean {
-  return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER;
-}
-
-export function exactNumber({ text, value }: JsonNumber): ExactNumber {
-  return mayBeRounded(value) ? new LargeNumber(text) : value;
+export function exactNumber(text: string): ExactNumber {
+  const value = Number(text);
+  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? new LargeNumber(text) : value;
 }
 
 export function exactValue(json: Json): unknown {
-  if (json instanceof JsonNumber) return exactNumber(json);
+  if (json instanceof JsonNumber) return exactNumber(json.text);
   if (Array.isArray(json)) return json.map(exactValue);
   return json instanceof Map ? Object.fromEntries(Array.from(json, ([name, each]) => [name, exactValue(each)])) : json;
 }
@@ -83,20 +79,19 @@ function magnitudeOf(text: string): Magnitude {
 
 /** Returns whether equal values are also identical, so that the value can be the key of a `Map`. */
 export function isSimple(value: unknown): boolean {
-  return value === null || (typeof value !== "object" && !mayBeRounded(value));
+  return value === null || typeof value !== "object";
 }
 
-/** Returns the same text for equal values. Calls `onPart` with the value, and with each value and name in it. */
-export function equalityKey(value: unknown, onPart?: (part: unknown) => void): string {
-  onPart?.(value);
+/** Returns the same text for equal values. */
+export function equalityKey(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value !== "object" || value === null) return String(value);
   if (value instanceof LargeNumber)
     return `${value.rounded < 0 ? "-" : ""}${value.magnitude.digits}e${value.magnitude.exponent}`;
   let key = Array.isArray(value) ? "[" : "{";
-  if (Array.isArray(value)) for (const each of value) key += `${equalityKey(each, onPart)},`;
+  if (Array.isArray(value)) for (const each of value) key += `${equalityKey(each)},`;
   else
     for (const name of Object.keys(value).sort())
-      key += `${equalityKey(name, onPart)}${equalityKey((value as Record<string, unknown>)[name], onPart)},`;
+      key += `${equalityKey(name)}${equalityKey((value as Record<string, unknown>)[name])},`;
   return `${key})`;
 }

@@ -2,34 +2,29 @@ import { SchemaError } from "../limits.ts";
 import { requireTimeLimit } from "../time-limit.ts";
 import { fieldPath } from "../typed-value.ts";
 import type { Mismatch } from "./json-errors.ts";
-import {
-  type ArrayRules,
-  type Dependency,
-  type GeneralRule,
-  type NumberRule,
-  type ObjectRules,
-  type Rules,
-  type StringRules,
-  type Target,
-  TYPE,
-  type ValuesRule,
+import { type JsonIndex, NONE, type Node, TYPE } from "./json-index.ts";
+import type {
+  ArrayRules,
+  Dependency,
+  GeneralRule,
+  NumberRule,
+  ObjectRules,
+  Property,
+  Rules,
+  StringRules,
+  Target,
+  ValuesRule,
 } from "./json-rules.ts";
 import type { TextTest } from "./json-texts.ts";
-import {
-  compareNumbers,
-  type ExactNumber,
-  equalityKey,
-  isMultipleOf,
-  isSimple,
-  LargeNumber,
-  mayBeRounded,
-} from "./json-values.ts";
+import { compareNumbers, type ExactNumber, equalityKey, isMultipleOf, isSimple } from "./json-values.ts";
 
 /** Number of steps after which a walk requires a time limit. A step is about the work of applying one schema. */
 const QUICK_STEPS = 100_000;
 const CHARS_PER_STEP = 64;
-/** Cost of a division in decimal, in steps for each digit of a large divisor. */
+/** Cost of a division in decimal, besides a step for each digit. */
 const DIVISION_STEPS = 4;
+/** Cost of building and comparing a part of a value. */
+const BUILDING_STEPS = 4;
 const VIOLATIONS: Readonly<Record<string, string>> = {
   minimum: "is less than",
   maximum: "is greater than",
@@ -38,9 +33,8 @@ const VIOLATIONS: Readonly<Record<string, string>> = {
   multipleOf: "is not a multiple of",
 };
 
-type Members = Readonly<Record<string, unknown>>;
-/** Names of the properties, or indexes of the items, that are evaluated; undefined if no schema needs them. */
-type Evaluated = Set<string | number> | undefined;
+/** The names or items that are evaluated; undefined if no schema needs them. */
+type Evaluated = Set<Node> | undefined;
 
 /**
  * Applies rules to one value. Each `matches…` method returns false as soon as a keyword fails. A walk that explains
@@ -49,69 +43,71 @@ type Evaluated = Set<string | number> | undefined;
 export class JsonWalk {
   /** All mismatches, in the order of the schema, if the walk explains. */
   readonly mismatches: Mismatch[] = [];
-  /** Whether the result depends on a number that `JSON.parse` may have rounded. */
-  hasMetRounded = false;
+  private readonly index: JsonIndex;
   private readonly explains: boolean;
   private place = "";
   private depth = 0;
   private steps = 0;
+  private lastNames: { readonly object: Node; readonly names: ReadonlySet<string> } | undefined;
 
-  constructor(explains: boolean) {
+  constructor(index: JsonIndex, explains: boolean) {
+    this.index = index;
     this.explains = explains;
   }
 
   /** Throws a `SchemaError` if the value reaches a part of the schema that cannot be checked. */
-  matchesTarget({ rules }: Target, value: unknown, evaluated?: Evaluated): boolean {
+  matchesTarget({ rules }: Target, value: Node, evaluated?: Evaluated): boolean {
     if (rules instanceof SchemaError) throw rules;
     return this.matchesInPlace(rules as Rules, value, evaluated);
   }
 
-  private matches(rules: Rules, value: unknown, outer: Evaluated): boolean {
+  private matches(rules: Rules, value: Node, outer: Evaluated): boolean {
     if (++this.steps > QUICK_STEPS) requireTimeLimit();
-    const type = typeBitsOf(value);
+    const type = this.index.typeOf(value);
     return (rules.freeTypes & type) !== 0 || this.matchesRules(rules, type, value, outer);
   }
 
-  private matchesRules(rules: Rules, type: number, value: unknown, outer: Evaluated): boolean {
+  private matchesRules(rules: Rules, type: number, value: Node, outer: Evaluated): boolean {
     const earlier = this.mismatches.length;
     if ((rules.types & type) === 0) {
       if (!this.explains) return false;
       this.fail("type", value, `Instance type "${typeNameOf(type)}" is invalid. Expected "${rules.expectedTypes}".`);
     }
     const container = type === TYPE.object ? rules.object : type === TYPE.array ? rules.array : undefined;
-    const evaluated = outer ?? (container?.unevaluated === undefined ? undefined : new Set<string | number>());
+    const evaluated = outer ?? (container?.unevaluated === undefined ? undefined : new Set<Node>());
     if (rules.general !== undefined)
       for (const rule of rules.general)
         if (!this.matchesGeneral(rule, value, evaluated) && !this.explains) return false;
     let isMatch = true;
-    if (type === TYPE.string) isMatch = rules.string === undefined || this.matchesString(rules.string, value as string);
+    if (type === TYPE.string) isMatch = rules.string === undefined || this.matchesString(rules.string, value);
     else if ((type & TYPE.number) !== 0)
-      isMatch = rules.number === undefined || this.matchesNumber(rules.number, value as ExactNumber);
+      isMatch = rules.number === undefined || this.matchesNumber(rules.number, value);
     else if (container !== undefined)
       isMatch =
         type === TYPE.object
-          ? this.matchesObject(container as ObjectRules, value as Members, evaluated)
-          : this.matchesArray(container as ArrayRules, value as unknown[], evaluated);
+          ? this.matchesObject(container as ObjectRules, value, evaluated)
+          : this.matchesArray(container as ArrayRules, value, evaluated);
     return isMatch && this.mismatches.length === earlier;
   }
 
   /** Applies a further schema to the same value. It does not see what its neighbours have evaluated. */
-  private matchesInPlace(rules: Rules, value: unknown, evaluated: Evaluated): boolean {
+  private matchesInPlace(rules: Rules, value: Node, evaluated: Evaluated): boolean {
     if (evaluated === undefined) return this.matches(rules, value, undefined);
-    const own = new Set<string | number>();
+    const own = new Set<Node>();
     if (!this.matches(rules, value, own)) return false;
     this.spend(own.size);
     for (const key of own) evaluated.add(key);
     return true;
   }
 
-  private matchesChild(rules: Rules, key: string | number, value: unknown): boolean {
-    return this.explains ? this.explainChild(rules, key, value) : this.matches(rules, value, undefined);
+  /** Applies a schema to the item at position `at`, or if that is null, to a part of the member with this name. */
+  private matchesChild(rules: Rules, value: Node, at: number | null, name = NONE): boolean {
+    return this.explains ? this.explainChild(rules, value, at, name) : this.matches(rules, value, undefined);
   }
 
-  private explainChild(rules: Rules, key: string | number, value: unknown): boolean {
+  private explainChild(rules: Rules, value: Node, at: number | null, name: Node): boolean {
     const { place } = this;
-    this.place = typeof key === "number" ? `${place}[${key}]` : fieldPath(place, key);
+    this.place = at === null ? fieldPath(place, this.stringOf(name)) : `${place}[${at}]`;
     this.depth++;
     const isMatch = this.matches(rules, value, undefined);
     this.depth--;
@@ -120,14 +116,14 @@ export class JsonWalk {
   }
 
   /** Like `matchesInPlace`, for a schema whose mismatches are not errors. */
-  private isMetBy(rules: Rules, value: unknown, evaluated?: Evaluated): boolean {
+  private isMetBy(rules: Rules, value: Node, evaluated?: Evaluated): boolean {
     const earlier = this.mismatches.length;
     const isMatch = this.matchesInPlace(rules, value, evaluated);
     if (this.explains) this.mismatches.length = earlier;
     return isMatch;
   }
 
-  private matchesGeneral(rule: GeneralRule, value: unknown, evaluated: Evaluated): boolean {
+  private matchesGeneral(rule: GeneralRule, value: Node, evaluated: Evaluated): boolean {
     switch (rule.keyword) {
       case "const":
       case "enum":
@@ -143,7 +139,7 @@ export class JsonWalk {
         return !this.isMetBy(rule.rules, value) || this.fail("not", value, 'Instance matched "not" schema.');
       case "dependentSchemas":
         this.spend(1);
-        if (typeBitsOf(value) !== TYPE.object || !Object.hasOwn(value as Members, rule.name)) return true;
+        if (this.index.typeOf(value) !== TYPE.object || !this.namesOf(value).has(rule.name)) return true;
         return this.matchesInPlace(rule.rules, value, evaluated);
       case "if":
         return this.matchesInPlace(
@@ -154,14 +150,16 @@ export class JsonWalk {
     }
   }
 
-  private isListed({ simple, others }: ValuesRule, value: unknown): boolean {
-    return isSimple(value) ? simple.has(value) : others.size > 0 && others.has(this.keyOf(value));
+  private isListed({ simple, others }: ValuesRule, node: Node): boolean {
+    if (others.size === 0 && this.index.typeOf(node) >= TYPE.array) return false;
+    const value = this.build(node);
+    return isSimple(value) ? simple.has(value) : others.has(equalityKey(value));
   }
 
   private matchesAlternatives(
     keyword: "anyOf" | "oneOf",
     all: readonly Rules[],
-    value: unknown,
+    value: Node,
     evaluated: Evaluated,
   ): boolean {
     const earlier = this.mismatches.length;
@@ -179,91 +177,109 @@ export class JsonWalk {
     return false;
   }
 
-  private matchesObject(rules: ObjectRules, object: Members, evaluated: Evaluated): boolean {
+  private matchesObject(rules: ObjectRules, object: Node, evaluated: Evaluated): boolean {
     if (rules.problem !== undefined) throw rules.problem;
-    const { properties, inOrder, required, additional } = rules;
+    const { index } = this;
     if (this.explains)
-      for (const name of required)
-        if (!Object.hasOwn(object, name))
+      for (const name of rules.required)
+        if (!this.namesOf(object).has(name))
           this.fail("required", object, `Instance does not have required property "${name}".`);
     if (!this.matchesNames(rules, object)) return false;
     for (const each of rules.dependencies) if (!this.matchesDependency(each, object) && !this.explains) return false;
 
-    const members = this.explains ? inSchemaOrder(rules, object) : object;
-    let missing = required.size;
-    let hasOthers = false;
-    let next = 0;
-    for (const name in members) {
-      const property = next < inOrder.length && inOrder[next].name === name ? inOrder[next] : properties.get(name);
-      if (property !== undefined) next = property.position + 1;
+    const ordered = this.explains ? this.inSchemaOrder(rules, object) : undefined;
+    let missing = rules.required.size;
+    let position = 0;
+    let others: Node[] | undefined;
+    for (let name = index.first(object), at = 0; name !== NONE; name = index.next(name), at++) {
+      const current = ordered === undefined ? name : ordered[at];
+      const property = this.propertyOf(rules, current, position);
+      if (property !== undefined) position = property.position + 1;
       if (property?.isRequired) missing--;
       if (property?.rules === undefined) {
-        this.spend(1);
-        hasOthers = true;
-      } else if (this.stopsAt(property.rules, name, members[name], evaluated)) {
-        // The loop has listed all names, although it ends early.
-        this.spend(Object.keys(object).length);
-        return false;
-      }
+        others ??= [];
+        others.push(current);
+      } else if (this.stopsAt(property.rules, current, evaluated)) return false;
     }
     if (missing > 0 && !this.explains) return false;
+    return (
+      (others === undefined && rules.patterns.length === 0 && rules.unevaluated === undefined) ||
+      this.matchesOthers(rules, object, others ?? [], evaluated)
+    );
+  }
 
-    const matched = rules.patterns.length === 0 ? undefined : new Set<string>();
-    for (const { pattern, rules: inner } of rules.patterns) {
+  /** Applies the patterns to all names, and the remaining schemas to `others`, which `properties` lacks. */
+  private matchesOthers(rules: ObjectRules, object: Node, others: readonly Node[], evaluated: Evaluated): boolean {
+    const { index } = this;
+    const { patterns, additional, unevaluated } = rules;
+    const matched = patterns.length === 0 ? undefined : new Set<Node>();
+    for (const { pattern, rules: inner } of patterns) {
       this.spend(1);
-      for (const name in object) {
-        if (!this.passes(pattern, name)) continue;
+      for (const name of index.children(object)) {
+        if (!this.passes(pattern, this.stringOf(name))) continue;
         matched?.add(name);
-        if (this.stopsAt(inner, name, object[name], evaluated)) return false;
+        if (this.stopsAt(inner, name, evaluated)) return false;
       }
     }
-    const rest = additional ?? rules.unevaluated;
-    if (rest === undefined || (additional !== undefined && !hasOthers)) return true;
-    for (const name in object) {
-      const isCovered =
-        additional === undefined
-          ? evaluated?.has(name)
-          : properties.get(name)?.rules !== undefined || matched?.has(name);
-      if (!isCovered && this.stopsAt(rest, name, object[name], evaluated)) return false;
-    }
+    if (additional !== undefined) {
+      for (const name of others) if (!matched?.has(name) && this.stopsAt(additional, name, evaluated)) return false;
+    } else if (unevaluated !== undefined)
+      for (const name of index.children(object))
+        if (!evaluated?.has(name) && this.stopsAt(unevaluated, name, evaluated)) return false;
     return true;
   }
 
+  /** Looks a name up, first at the position that follows the previous name's. */
+  private propertyOf({ inOrder, properties }: ObjectRules, name: Node, position: number): Property | undefined {
+    this.steps++;
+    if (position < inOrder.length && this.index.isSpelled(name, inOrder[position].codes)) return inOrder[position];
+    return inOrder.length === 0 ? undefined : properties.get(this.stringOf(name));
+  }
+
+  private inSchemaOrder({ properties }: ObjectRules, object: Node): Node[] {
+    return this.index
+      .children(object)
+      .map((name) => {
+        const property = properties.get(this.stringOf(name));
+        return { name, position: property?.rules === undefined ? properties.size : property.position };
+      })
+      .sort((a, b) => a.position - b.position)
+      .map(({ name }) => name);
+  }
+
   /** Applies a schema to a property. Returns whether the walk ends there. */
-  private stopsAt(rules: Rules, name: string, value: unknown, evaluated: Evaluated): boolean {
-    if (!this.matchesChild(rules, name, value)) return !this.explains;
+  private stopsAt(rules: Rules, name: Node, evaluated: Evaluated): boolean {
+    if (!this.matchesChild(rules, this.index.valueAfter(name), null, name)) return !this.explains;
     evaluated?.add(name);
     return false;
   }
 
-  private matchesNames({ minProperties: min, maxProperties: max, names }: ObjectRules, object: Members): boolean {
-    if (min === undefined && max === undefined && names === undefined) return true;
-    const all = Object.keys(object);
-    this.spend(all.length);
-    if (min !== undefined && all.length < min)
+  private matchesNames({ minProperties: min, maxProperties: max, names }: ObjectRules, object: Node): boolean {
+    const { index } = this;
+    if (min !== undefined && index.count(object) < min)
       if (!this.fail("minProperties", object, `Instance does not have at least ${min} properties.`)) return false;
-    if (max !== undefined && all.length > max)
+    if (max !== undefined && index.count(object) > max)
       if (!this.fail("maxProperties", object, `Instance has more than ${max} properties.`)) return false;
     if (names === undefined) return true;
-    for (const name of all) {
+    for (let name = index.first(object); name !== NONE; name = index.next(name)) {
       const earlier = this.mismatches.length;
-      if (this.matchesChild(names, name, name)) continue;
-      if (!this.failBefore(earlier, "propertyNames", object, `Property name "${name}" does not match schema.`))
-        return false;
+      if (this.matchesChild(names, name, null, name)) continue;
+      const reason = `Property name "${this.stringOf(name)}" does not match schema.`;
+      if (!this.failBefore(earlier, "propertyNames", object, reason)) return false;
     }
     return true;
   }
 
-  private matchesDependency({ keyword, name, demands }: Dependency, object: Members): boolean {
+  private matchesDependency({ keyword, name, demands }: Dependency, object: Node): boolean {
     this.spend(1);
-    if (!Object.hasOwn(object, name)) return true;
+    const names = this.namesOf(object);
+    if (!names.has(name)) return true;
     if (demands instanceof SchemaError) throw demands;
     if (Array.isArray(demands)) {
       this.spend(demands.length);
       return demands.every(
         (other) =>
-          Object.hasOwn(object, other) ||
-          this.fail(keyword, object, `Instance has "${name}" but does not have "${other}".`),
+          names.has(other) || this.fail(keyword, object, `Instance has "${name}" but does not have "${other}".`),
       );
     }
     const earlier = this.mismatches.length;
@@ -273,117 +289,117 @@ export class JsonWalk {
     );
   }
 
-  private matchesArray(rules: ArrayRules, items: readonly unknown[], evaluated: Evaluated): boolean {
-    const { minItems: min, maxItems: max, tuple, rest, unevaluated } = rules;
-    const { length } = items;
-    if (max !== undefined && length > max)
-      if (!this.fail("maxItems", items, `Array has too many items (${length} > ${max}).`)) return false;
-    if (min !== undefined && length < min)
-      if (!this.fail("minItems", items, `Array has too few items (${length} < ${min}).`)) return false;
-    const end = rest === undefined ? Math.min(tuple.length, length) : length;
-    for (let at = 0; at < end; at++) {
-      evaluated?.add(at);
-      if (!this.matchesChild(at < tuple.length ? tuple[at] : (rest as Rules), at, items[at]) && !this.explains)
-        return false;
-    }
-    if (rules.contains !== undefined && !this.matchesContains(rules, items, evaluated)) return false;
-    for (let at = end; unevaluated !== undefined && at < length; at++) {
-      if (evaluated?.has(at)) continue;
-      evaluated?.add(at);
-      if (!this.matchesChild(unevaluated, at, items[at]) && !this.explains) return false;
-    }
-    const pair = rules.isUnique ? this.firstEqualPair(items) : undefined;
-    return pair === undefined || this.fail("uniqueItems", items, `Duplicate items at indexes ${pair.join(" and ")}.`);
+  private namesOf(object: Node): ReadonlySet<string> {
+    if (this.lastNames?.object !== object)
+      this.lastNames = { object, names: new Set(this.index.children(object).map((name) => this.stringOf(name))) };
+    return this.lastNames.names;
   }
 
-  private matchesContains(rules: ArrayRules, items: readonly unknown[], evaluated: Evaluated): boolean {
+  private matchesArray(rules: ArrayRules, array: Node, evaluated: Evaluated): boolean {
+    const { minItems: min, maxItems: max, tuple, rest, unevaluated } = rules;
+    const { index } = this;
+    const length = index.count(array);
+    if (max !== undefined && length > max)
+      if (!this.fail("maxItems", array, `Array has too many items (${length} > ${max}).`)) return false;
+    if (min !== undefined && length < min)
+      if (!this.fail("minItems", array, `Array has too few items (${length} < ${min}).`)) return false;
+    let item = index.first(array);
+    let at = 0;
+    for (; item !== NONE; item = index.next(item), at++) {
+      const inner = at < tuple.length ? tuple[at] : rest;
+      if (inner === undefined) break;
+      evaluated?.add(item);
+      if (!this.matchesChild(inner, item, at) && !this.explains) return false;
+    }
+    if (rules.contains !== undefined && !this.matchesContains(rules, array, evaluated)) return false;
+    for (; unevaluated !== undefined && item !== NONE; item = index.next(item), at++) {
+      if (evaluated?.has(item)) continue;
+      evaluated?.add(item);
+      if (!this.matchesChild(unevaluated, item, at) && !this.explains) return false;
+    }
+    const pair = rules.isUnique && length > 1 ? firstEqualPair(this.build(array) as unknown[]) : undefined;
+    return pair === undefined || this.fail("uniqueItems", array, `Duplicate items at indexes ${pair.join(" and ")}.`);
+  }
+
+  private matchesContains(rules: ArrayRules, array: Node, evaluated: Evaluated): boolean {
     const { minContains: min, maxContains: max } = rules;
-    if (min === undefined && items.length === 0)
-      return this.fail("contains", items, "Array is empty. It must contain at least one item matching the schema.");
-    if (min !== undefined && items.length < min)
-      return this.fail("minContains", items, `Array has fewer items (${items.length}) than minContains (${min}).`);
+    const length = this.index.count(array);
+    if (min === undefined && length === 0)
+      return this.fail("contains", array, "Array is empty. It must contain at least one item matching the schema.");
+    if (min !== undefined && length < min)
+      return this.fail("minContains", array, `Array has fewer items (${length}) than minContains (${min}).`);
     let count = 0;
-    for (let at = 0; at < items.length; at++) {
-      if (!this.isMetBy(rules.contains as Rules, items[at])) continue;
-      evaluated?.add(at);
+    for (const item of this.index.children(array)) {
+      if (!this.isMetBy(rules.contains as Rules, item)) continue;
+      evaluated?.add(item);
       count++;
     }
     if (min === undefined && count === 0)
-      return this.fail("contains", items, "Array does not contain item matching schema.");
+      return this.fail("contains", array, "Array does not contain item matching schema.");
     if (min !== undefined && count < min) {
       const reason = `Array must contain at least ${min} items matching schema. Only ${count} items were found.`;
-      return this.fail("minContains", items, reason);
+      return this.fail("minContains", array, reason);
     }
     if (max === undefined || count <= max) return true;
     const reason = `Array may contain at most ${max} items matching schema. ${count} items were found.`;
-    return this.fail("maxContains", items, reason);
+    return this.fail("maxContains", array, reason);
   }
 
-  /** Returns the indexes of the first item that recurs, and of its first repetition. */
-  private firstEqualPair(items: readonly unknown[]): [number, number] | undefined {
-    if (items.length < 2) return undefined;
-    this.spend(items.length);
-    const { hasMetRounded } = this;
-    const [simple, others] = [new Map<unknown, number>(), new Map<unknown, number>()];
-    let pair: [number, number] | undefined;
-    for (let at = 0; at < items.length; at++) {
-      const seen = isSimple(items[at]) ? simple : others;
-      const key = seen === simple ? items[at] : this.keyOf(items[at]);
-      const first = seen.get(key);
-      if (first === undefined) seen.set(key, at);
-      else if (pair === undefined || first < pair[0]) pair = [first, at];
-    }
-    // Numbers that differ after rounding also differ before.
-    if (pair === undefined) this.hasMetRounded = hasMetRounded;
-    return pair;
-  }
-
-  private keyOf(value: unknown): string {
-    return equalityKey(value, (part) => {
-      this.spend(4 + (typeof part === "string" ? part.length / CHARS_PER_STEP : 0));
-      this.hasMetRounded ||= mayBeRounded(part);
-    });
-  }
-
-  private matchesNumber(rules: readonly NumberRule[], value: ExactNumber): boolean {
+  private matchesNumber(rules: readonly NumberRule[], node: Node): boolean {
+    this.spendOnText(node);
+    const value = this.index.number(node);
     for (const { keyword, limit } of rules)
-      if (!this.isWithin(keyword, value, limit))
-        if (!this.fail(keyword, value, `${value} ${VIOLATIONS[keyword]} ${limit}.`)) return false;
+      if (!this.isWithin(keyword, node, value, limit))
+        if (!this.fail(keyword, node, `${value} ${VIOLATIONS[keyword]} ${limit}.`)) return false;
     return true;
   }
 
-  private isWithin(keyword: string, value: ExactNumber, limit: ExactNumber): boolean {
+  private isWithin(keyword: string, node: Node, value: ExactNumber, limit: ExactNumber): boolean {
     if (keyword === "multipleOf") {
-      this.hasMetRounded ||= mayBeRounded(value);
-      this.spend(DIVISION_STEPS * (typeof limit === "number" ? 1 : limit.magnitude.digits.length));
+      this.spend(
+        this.index.width(node) + (typeof limit === "number" ? 0 : limit.magnitude.digits.length) + DIVISION_STEPS,
+      );
       return isMultipleOf(value, limit);
     }
     const order = compareNumbers(value, limit);
-    if (order === 0) this.hasMetRounded ||= mayBeRounded(value);
     if (keyword === "minimum") return order >= 0;
     if (keyword === "maximum") return order <= 0;
     return keyword === "exclusiveMinimum" ? order > 0 : order < 0;
   }
 
-  private matchesString({ minLength: min, maxLength: max, tests }: StringRules, text: string): boolean {
+  private matchesString({ minLength: min, maxLength: max, tests }: StringRules, node: Node): boolean {
+    const text = this.stringOf(node);
     // A character has one or two code units.
     if ((min !== undefined && text.length < 2 * min) || (max !== undefined && text.length > max)) {
-      this.spend(text.length / CHARS_PER_STEP);
       const length = countCharacters(text);
       if (min !== undefined && length < min)
-        if (!this.fail("minLength", text, `String is too short (${length} < ${min}).`)) return false;
+        if (!this.fail("minLength", node, `String is too short (${length} < ${min}).`)) return false;
       if (max !== undefined && length > max)
-        if (!this.fail("maxLength", text, `String is too long (${length} > ${max}).`)) return false;
+        if (!this.fail("maxLength", node, `String is too long (${length} > ${max}).`)) return false;
     }
     for (const { keyword, test, reason } of tests)
-      if (!this.passes(test, text) && !this.fail(keyword, text, reason)) return false;
+      if (!this.passes(test, text) && !this.fail(keyword, node, reason)) return false;
     return true;
   }
 
   private passes(test: TextTest | SchemaError, text: string): boolean {
     if (test instanceof SchemaError) throw test;
-    this.spend(1 + test.cost(text.length) / CHARS_PER_STEP);
+    this.spend(test.cost(text.length) / CHARS_PER_STEP);
     return test.test(text);
+  }
+
+  private stringOf(node: Node): string {
+    this.spendOnText(node);
+    return this.index.string(node);
+  }
+
+  private build(node: Node): unknown {
+    if (this.index.typeOf(node) === TYPE.string) return this.stringOf(node);
+    return this.index.value(node, (width) => this.spend(BUILDING_STEPS + width / CHARS_PER_STEP));
+  }
+
+  private spendOnText(node: Node): void {
+    this.spend(this.index.width(node) / CHARS_PER_STEP);
   }
 
   private spend(steps: number): void {
@@ -392,36 +408,36 @@ export class JsonWalk {
   }
 
   /** Records a mismatch if the walk explains. Returns whether the walk continues. */
-  private fail(keyword: string, value: unknown, reason: string, alternatives?: Mismatch[][]): boolean {
+  private fail(keyword: string, value: Node, reason: string, alternatives?: Mismatch[][]): boolean {
     if (this.explains)
-      this.mismatches.push({ keyword, value, reason, alternatives, place: this.place, depth: this.depth });
+      this.mismatches.push({ keyword, node: value, reason, alternatives, place: this.place, depth: this.depth });
     return this.explains;
   }
 
   /** Like `fail`, for a mismatch whose causes follow the first `earlier` mismatches. */
-  private failBefore(earlier: number, keyword: string, value: unknown, reason: string): boolean {
+  private failBefore(earlier: number, keyword: string, value: Node, reason: string): boolean {
     if (!this.fail(keyword, value, reason)) return false;
     this.mismatches.splice(earlier, 0, this.mismatches.pop() as Mismatch);
     return true;
   }
 }
 
-function typeBitsOf(value: unknown): number {
-  if (typeof value === "string") return TYPE.string;
-  if (typeof value === "number") return Math.floor(value) === value ? TYPE.number | TYPE.integer : TYPE.number;
-  if (typeof value === "boolean") return TYPE.boolean;
-  if (value === null) return TYPE.null;
-  if (Array.isArray(value)) return TYPE.array;
-  return value instanceof LargeNumber ? TYPE.number | TYPE.integer : TYPE.object;
+/** Returns the indexes of the first item that recurs, and of its first repetition. */
+function firstEqualPair(items: readonly unknown[]): [number, number] | undefined {
+  const [simple, others] = [new Map<unknown, number>(), new Map<unknown, number>()];
+  let pair: [number, number] | undefined;
+  for (let at = 0; at < items.length; at++) {
+    const seen = isSimple(items[at]) ? simple : others;
+    const key = seen === simple ? items[at] : equalityKey(items[at]);
+    const first = seen.get(key);
+    if (first === undefined) seen.set(key, at);
+    else if (pair === undefined || first < pair[0]) pair = [first, at];
+  }
+  return pair;
 }
 
 function typeNameOf(bits: number): string | undefined {
   return Object.entries(TYPE).findLast(([, bit]) => (bits & bit) !== 0)?.[0];
-}
-
-function inSchemaOrder({ properties }: ObjectRules, object: Members): Members {
-  const positionOf = (name: string): number => properties.get(name)?.position ?? properties.size;
-  return Object.fromEntries(Object.entries(object).sort(([a], [b]) => positionOf(a) - positionOf(b)));
 }
 
 function countCharacters(text: string): number {

@@ -145,14 +145,17 @@ function readSint32(source: ByteSource): number {
 }
 
 function readFixed32(source: ByteSource): number {
-  const { bytes } = source;
-  const at = source.skip(4);
+  return uint32At(source.bytes, source.skip(4));
+}
+
+function uint32At(bytes: Uint8Array, at: number): number {
   return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0;
 }
 
 function readFixed64(source: ByteSource): Integer {
-  const low = readFixed32(source);
-  const high = readFixed32(source);
+  const at = source.skip(8);
+  const low = uint32At(source.bytes, at);
+  const high = uint32At(source.bytes, at + 4);
   return high < 2 ** 21 ? high * 2 ** 32 + low : (BigInt(high) << 32n) | BigInt(low);
 }
 
