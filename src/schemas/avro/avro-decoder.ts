@@ -70,7 +70,7 @@ class AvroReader {
       }
       case "record": {
         const { fields } = layout;
-        const members: Record<string, ShownValue> = { ...layout.blankRecord };
+        const members = newObject();
         this.countElements(fields.length);
         for (const field of fields) members[field.name] = this.read(field.layout, nextDepth(depth));
         return members;

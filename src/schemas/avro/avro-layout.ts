@@ -39,7 +39,6 @@ export class AvroLayout {
   readonly isNullable: boolean;
   private knownInner: readonly AvroLayout[] | null = null;
   private knownFields: readonly FieldLayout[] | null = null;
-  private knownBlank: Readonly<Record<string, null>> | null = null;
 
   constructor(type: AvroType) {
     this.type = type;
@@ -72,12 +71,6 @@ export class AvroLayout {
       default: field.default,
     }));
     return this.knownFields;
-  }
-
-  /** An object with all fields of a record, even one named `__proto__`. Its copies are fast to fill and to print. */
-  get blankRecord(): Readonly<Record<string, null>> {
-    this.knownBlank ??= Object.fromEntries(this.fields.map(({ name }) => [name, null]));
-    return this.knownBlank;
   }
 }
 
