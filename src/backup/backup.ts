@@ -25,8 +25,6 @@ export class Backup extends SavedCluster<Manifest> {
   /** The topics that were tiered. A restore writes all their records to the disks, and makes them ordinary topics. */
   readonly tieredTopics: readonly string[];
   private readonly repository: Repository;
-  /** Number of logs whose chunks are being read. They share the store's lanes. */
-  private readingLogs = 0;
 
   /** With any `topics`, all others are left out, except for those of the coordinators and the schemas. */
   protected constructor(
@@ -78,21 +76,28 @@ export class Backup extends SavedCluster<Manifest> {
 
   /** Reads everything that a restore would read. Returns the first problem of each damaged log. */
   async verify(): Promise<string[]> {
-    const problems = await inParallel(this.manifest.logs, this.repository.store.lanes ?? 1, async (log) => {
+    const problems: string[] = [];
+    for (const log of this.manifest.logs) {
       try {
         await this.readRestored(log, () => undefined);
-        return [];
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        return [error.message];
+        problems.push(error.message);
       }
-    });
-    return [...new Set(problems.flat())];
+    }
+    return [...new Set(problems)];
   }
 
   override async readMany(targets: readonly LogTarget[]): Promise<void> {
+    const { repository } = this;
     const feeds = targets.map((target) => new LogFeed(target, this.ports.digest));
-    await inParallel(feeds, this.repository.store.lanes ?? 1, (feed) => this.readChunks(feed));
+    await inParallel(feeds, repository.store.lanes ?? 1, async (feed) => {
+      const { log } = feed.target;
+      for (const chunk of log.chunks.slice(log.chunks.findLastIndex(({ end }) => end <= feed.end) + 1)) {
+        await feed.take(await repository.read(chunk, nameOf(log)));
+        this.onProgress?.(chunk.bytes);
+      }
+    });
     await this.readRounds(feeds);
     for (const {
       isDone,
@@ -101,30 +106,6 @@ export class Backup extends SavedCluster<Manifest> {
     } of feeds)
       if (!isDone)
         throw new Failure(`${nameOf(log)}: the records end at offset ${end} instead of ${log.end}.`, DAMAGE_ADVICE);
-  }
-
-  /** Reads ahead in the lanes that other logs leave free. */
-  private async readChunks(feed: LogFeed): Promise<void> {
-    const { repository } = this;
-    const { log } = feed.target;
-    const chunks = log.chunks.slice(log.chunks.findLastIndex(({ end }) => end <= feed.end) + 1);
-    const reads: Promise<Uint8Array>[] = [];
-    this.readingLogs++;
-    try {
-      for (const [at, chunk] of chunks.entries()) {
-        const depth = Math.max(1, Math.floor((repository.store.lanes ?? 1) / this.readingLogs));
-        for (const next of chunks.slice(at + reads.length, at + depth)) {
-          const read = repository.read(next, nameOf(log));
-          // Its error is thrown in its turn.
-          read.catch(() => undefined);
-          reads.push(read);
-        }
-        await feed.take(await (reads.shift() as Promise<Uint8Array>));
-        this.onProgress?.(chunk.bytes);
-      }
-    } finally {
-      this.readingLogs--;
-    }
   }
 
   /** Reads the batches that follow the chunks. */

@@ -21,7 +21,6 @@ import { unrecordedText } from "./room.ts";
 import { endOf } from "./rounds/round.ts";
 import { Timeline } from "./rounds/timeline.ts";
 import { type BackupStore, PlaceFull } from "./store.ts";
-import { Uploads } from "./uploads.ts";
 
 const MAX_PASSES = 20;
 /** Pause before the third pass, in ms. Later pauses are multiples of it. */
@@ -128,33 +127,27 @@ async function addBackup(
 ): Promise<Omit<CreatedBackup, "removals">> {
   let copiedBytes = 0;
   const files = await writer.openObjects();
-  const { lanes = 1 } = writer.repository.store;
-  const uploads = new Uploads(files, lanes);
   const context: CopyContext = {
     admin,
     reader: new LogReader(admin, loadDigest()),
     isLocalOnly: options.localOnly === true,
     // Only a rotation removes what the new backup leaves out.
     distrustsForeign: options.isBase === true || options.keep !== undefined,
-    async read(object) {
-      await uploads.flush();
-      return writer.repository
+    read: (object) =>
+      writer.repository
         .read(object, "")
-        .catch((error: unknown) => (error instanceof Damage ? null : Promise.reject(error)));
-    },
+        .catch((error: unknown) => (error instanceof Damage ? null : Promise.reject(error))),
     rewrite: (bytes) => files.write(bytes),
     write(bytes) {
       copiedBytes += bytes.length;
       options.onProgress?.(bytes.length);
-      return uploads.write(bytes);
+      return files.write(bytes);
     },
   };
   const { damaged, to: readBackTo } = await history.readBack(files, firstCut, options);
   const earlier = history.logs(files, options.full !== true);
-  // A backup that has failed removes its objects, so none may arrive afterwards.
-  const { cut, copies } = await copyLogs(context, { take: options.take, lanes }, firstCut, earlier).finally(() =>
-    uploads.flush(),
-  );
+  const { lanes = 1 } = writer.repository.store;
+  const { cut, copies } = await copyLogs(context, { take: options.take, lanes }, firstCut, earlier);
   await history.requireSameCluster(cut);
   const lost = new Map<number, string[]>();
   const addLost = (id: number, what: string): void => void lost.set(id, [...(lost.get(id) ?? []), what]);

@@ -60,15 +60,9 @@ export class ObjectFiles {
 
   /** Stores an object, unless the place has an intact copy. */
   async write(bytes: Uint8Array): Promise<StoredObject> {
-    const { object, stored } = this.startWrite(bytes);
-    await stored;
-    return object;
-  }
-
-  /** Like `write`, but names the object immediately. `bytes` must not change until it is stored. */
-  startWrite(bytes: Uint8Array): { object: StoredObject; stored: Promise<void> } {
     const object = { sha256: sha256Of(bytes), bytes: bytes.length };
-    return { object, stored: this.writes.getOrInsertComputed(object.sha256, () => this.ensure(object, bytes)) };
+    await this.writes.getOrInsertComputed(object.sha256, () => this.ensure(object, bytes));
+    return object;
   }
 
   private async ensure(object: StoredObject, bytes: Uint8Array): Promise<void> {
