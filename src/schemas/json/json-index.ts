@@ -24,7 +24,7 @@ const CELLS = 4;
 
 const INVALID = -1;
 /** Length from which `JSON.parse` checks a string faster than a loop does. */
-const NATIVE_STRING_CHARS = 256;
+const NATIVE_STRING_CHARS = 80;
 const EXACT_DIGITS = 15;
 /** Number of names up to which comparing all pairs is faster than a `Map`. */
 const FEW_NAMES = 48;
@@ -48,7 +48,7 @@ export class JsonIndex {
   private readonly codes: Uint16Array;
   private cells = SHARED_CELLS;
   private used = 0;
-  /** Hash of the last string that needs no parsing. */
+  /** Hash of the beginning of the last string. */
   private hash = 0;
 
   constructor(text: string) {
@@ -192,6 +192,7 @@ export class JsonIndex {
       if (code === BACKSLASH || code < 32) break;
       hash = ((hash << 5) + hash + code) | 0;
     }
+    this.hash = hash & 0x3fff_ffff;
     return this.scanLongString(from);
   }
 
@@ -200,11 +201,11 @@ export class JsonIndex {
     const { text } = this;
     const end = endOfString(text, from);
     try {
-      JSON.parse(text.slice(from, end));
+      const hasEscapes = (JSON.parse(text.slice(from, end)) as string).length + 2 < end - from;
+      return this.add(hasEscapes ? TYPE.string | NEEDS_PARSING : TYPE.string, from, end);
     } catch {
       return INVALID;
     }
-    return this.add(TYPE.string | NEEDS_PARSING, from, end);
   }
 
   private scanNumber(from: number): number {
