@@ -41,7 +41,7 @@ export async function bundleLibraries(root) {
   copyLockAddon(root, folder);
 }
 
-/** See docs/decisions/0072-lock-directories-in-the-kernel.md. */
+/** See `loadAddon` in src/runtime/disk/file-lock.ts. */
 function copyLockAddon(root, folder) {
   const source = join(root, "node_modules", "fs-native-extensions");
   const { name, version, license, author } = JSON.parse(readFileSync(join(source, "package.json"), "utf8"));
