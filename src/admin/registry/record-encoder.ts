@@ -9,6 +9,7 @@ import type { RegistryAccess } from "./registry-access.ts";
 import { parseSchemaChoice } from "./schema-choice.ts";
 import { type SchemaEncoder, SchemaRegistry } from "./schema-registry.ts";
 
+const SCHEMA_FILE = /\.(avsc|proto|json)$/i;
 const UTF8 = new TextDecoder("utf-8", { fatal: true });
 
 export type JsonRecord = Omit<RecordInput, "value"> & { readonly value: Uint8Array | JsonInput | null };
@@ -80,7 +81,9 @@ export async function recordEncoder(access: RegistryAccess, choices: SchemaChoic
 async function loadEncoder(registry: SchemaRegistry, choice: string | undefined): Promise<ChosenEncoder | undefined> {
   if (choice === undefined) return undefined;
   const encoder = await registry.encoder(parseSchemaChoice(choice)).catch((error: unknown) => {
-    throw error instanceof EncodingError ? new Failure(error.message) : error;
+    if (!(error instanceof EncodingError)) throw error;
+    const advice = `If this is a file, run \`holdfast schema register SUBJECT ${choice}\`, and name the subject instead.`;
+    throw new Failure(error.message, SCHEMA_FILE.test(choice) ? advice : "");
   });
   return { ...encoder, choice };
 }

@@ -3,6 +3,7 @@ import { type TestContext, test } from "node:test";
 import { type MockRequest, mockService, ok, type Reply } from "../../console/server/mock-service.test.support.ts";
 import { splitSchemaId } from "../../schemas/schema-id.ts";
 import { avroRecord, MockRegistry } from "./mock-registry.test.support.ts";
+import { recordEncoder } from "./record-encoder.ts";
 import { SchemaRegistry } from "./schema-registry.ts";
 import { parseNewSchema, UncheckedSchemaFailure } from "./subjects.ts";
 
@@ -99,6 +100,15 @@ test("encoding with an unknown version fails with an error that names the versio
   const { mock, registry } = await open(t);
   mock.add("orders", NUMERIC_ID);
   await assert.rejects(registry.encode({ subject: "orders", version: 9 }, "{}"), /has no version 9 of orders/);
+});
+
+test("a schema's file in place of its subject results in advice to register it", async (t) => {
+  const service = await mockService(new MockRegistry().respond);
+  t.after(service.close);
+  await assert.rejects(recordEncoder({ urls: [service.url] }, { schema: "order.avsc" }), {
+    message: /has no subject order\.avsc/,
+    advice: /holdfast schema register SUBJECT order\.avsc/,
+  });
 });
 
 test("deleted versions and subjects are no longer listed, but their records are still decoded", async (t) => {

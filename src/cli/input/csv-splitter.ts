@@ -1,5 +1,5 @@
 // No library both accepts mixed line endings and reports misplaced quotation marks at an acceptable speed: `csv-parse`
-// takes longer than all the rest of `produce`, and `papaparse` silently repairs such rows.
+// takes more than twice as long as `papaparse`, which silently repairs such rows.
 
 /** A table row and the line number at which it starts. */
 export interface CsvRow {
