@@ -53,44 +53,41 @@ func (c Client) ProduceWithHeaders(topic string, record NewRecord, headers ...He
 // The options are "partition", "from" and "isolation".
 func (c Client) Records(topic string, options ...Fields) []Record {
 	c.t.Helper()
-	var records []Record
-	for _, each := range c.RecordsWithHeaders(topic, options...) {
-		records = append(records, each.Record)
-	}
-	return records
+	return c.packedRecords(topic, options).records()
 }
 
 // RecordsWithHeaders is like [Client.Records], and also returns repeated headers.
 func (c Client) RecordsWithHeaders(topic string, options ...Fields) []RecordWithHeaders {
 	c.t.Helper()
 	var records []RecordWithHeaders
-	for _, each := range must[[]wireRecord](c.remote, "records", merged(Fields{"topic": topic}, merged(options...))) {
-		records = append(records, each.decodeWithHeaders())
+	for record, headers := range c.packedRecords(topic, options).all() {
+		records = append(records, RecordWithHeaders{record, headers})
 	}
 	return records
+}
+
+func (c Client) packedRecords(topic string, options []Fields) packedRecords {
+	c.t.Helper()
+	return must[packedRecords](c.remote, "records", merged(Fields{"topic": topic, "packed": true}, merged(options...)))
 }
 
 // WaitForRecord waits for the first record that where accepts, or for any record if where is nil.
 // The options are "partition" and "timeoutMs" (default: 15,000).
 func (c Client) WaitForRecord(topic string, where func(Record) bool, options ...Fields) Record {
 	c.t.Helper()
-	var found wireRecord
-	params := Fields{"event": "record", "topic": topic, "where": whereParam(where)}
+	var found packedRecords
+	params := Fields{"event": "record", "topic": topic, "where": whereParam(where), "packed": true}
 	c.check(c.call(c.ctx, "waitFor", merged(params, merged(options...)), &found, where))
-	return found.decode()
+	return found.records()[0]
 }
 
 // WaitForRecords is like [Client.WaitForRecord], but waits for count records. They are ordered by partition and offset.
 func (c Client) WaitForRecords(topic string, count int, where func(Record) bool, options ...Fields) []Record {
 	c.t.Helper()
-	var found []wireRecord
-	params := Fields{"event": "records", "topic": topic, "count": count, "where": whereParam(where)}
+	var found packedRecords
+	params := Fields{"event": "records", "topic": topic, "count": count, "where": whereParam(where), "packed": true}
 	c.check(c.call(c.ctx, "waitFor", merged(params, merged(options...)), &found, where))
-	records := make([]Record, len(found))
-	for i, each := range found {
-		records[i] = each.decode()
-	}
-	return records
+	return found.records()
 }
 
 func whereParam(where func(Record) bool) any {

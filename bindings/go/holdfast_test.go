@@ -124,7 +124,7 @@ func TestSeededCluster(t *testing.T) {
 		equal(t, string(cluster.WaitForRecord("customers", nil).Value), "Alice")
 	})
 	t.Run("calls fail when the child dies", func(t *testing.T) {
-		wait := Fields{"target": shared.handle, "event": "record", "topic": "customers", "where": "batch", "timeoutMs": 120_000}
+		wait := Fields{"target": shared.handle, "event": "record", "topic": "customers", "where": "batch", "packed": true, "timeoutMs": 120_000}
 		kill := func(Record) bool { return shared.process.child.Process.Kill() != nil }
 		equal(t, codeOf(shared.process.call(context.Background(), "waitFor", wait, nil, kill)), "EXITED")
 		equal(t, codeOf(shared.Call("now", nil, nil)), "EXITED")

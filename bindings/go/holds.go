@@ -52,14 +52,12 @@ func (h Hold) NextWithin(timeout time.Duration) HeldRequest {
 	h.t.Helper()
 	var held struct {
 		HeldRequest
-		Handle      string
-		WireRecords []wireRecord `json:"records"`
+		Handle string
+		Packed packedRecords `json:"records"`
 	}
-	h.check(h.Call("next", Fields{"timeoutMs": timeout.Milliseconds()}, &held))
+	h.check(h.Call("next", Fields{"timeoutMs": timeout.Milliseconds(), "packed": true}, &held))
 	held.remote = h.other(held.Handle)
-	for _, each := range held.WireRecords {
-		held.Records = append(held.Records, each.decode())
-	}
+	held.Records = held.Packed.records()
 	return held.HeldRequest
 }
 

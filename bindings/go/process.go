@@ -37,7 +37,7 @@ type message struct {
 	Method string
 	Params struct {
 		Request json.RawMessage
-		Records []wireRecord
+		Packed  packedRecords
 		Needed  int
 	}
 	Result json.RawMessage
@@ -54,8 +54,8 @@ func (m message) verdicts(ctx context.Context, where func(Record) bool, inbox ch
 	}
 	var verdicts []bool
 	needed := m.Params.Needed
-	for _, record := range m.Params.Records {
-		matches := where(record.decode())
+	for record := range m.Params.Packed.all() {
+		matches := where(record)
 		verdicts = append(verdicts, matches)
 		if matches {
 			needed--

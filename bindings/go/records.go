@@ -1,7 +1,9 @@
 package holdfast
 
 import (
+	"encoding/binary"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -64,33 +66,58 @@ type wireBytes struct {
 	Base64 []byte `json:"base64"`
 }
 
-type wireRecord struct {
-	Position
-	Topic      string
-	Timestamp  int64
-	Key, Value wireBytes
-	HeaderList []struct {
-		Key   string
-		Value wireBytes
-	}
+// packedRecords has records in the packed form of the control protocol.
+type packedRecords []byte
 
-	DecodedKey, DecodedValue string
+// all yields each record with its list of headers.
+func (p packedRecords) all() iter.Seq2[Record, []Header] {
+	return func(yield func(Record, []Header) bool) {
+		for rest := p; len(rest) > 0; {
+			if !yield(rest.readRecord()) {
+				return
+			}
+		}
+	}
 }
 
-func (w wireRecord) decode() Record {
-	headers := make(map[string][]byte, len(w.HeaderList))
-	for _, header := range w.HeaderList {
-		headers[header.Key] = header.Value.Base64
+func (p packedRecords) records() []Record {
+	var records []Record
+	for record := range p.all() {
+		records = append(records, record)
 	}
-	return Record{w.Position, w.Topic, time.UnixMilli(w.Timestamp), w.Key.Base64, w.Value.Base64, headers, w.DecodedKey, w.DecodedValue}
+	return records
 }
 
-func (w wireRecord) decodeWithHeaders() RecordWithHeaders {
-	record := RecordWithHeaders{Record: w.decode()}
-	for _, header := range w.HeaderList {
-		record.HeaderList = append(record.HeaderList, Header{header.Key, header.Value.Base64})
+func (p *packedRecords) readRecord() (r Record, headers []Header) {
+	r.Partition, r.Offset, r.Timestamp = p.readInt32(), p.readInt64(), time.UnixMilli(p.readInt64())
+	headerCount := p.readInt32()
+	r.Topic, r.Key, r.Value = string(p.readField()), p.readField(), p.readField()
+	r.DecodedKey, r.DecodedValue = string(p.readField()), string(p.readField())
+	r.Headers = make(map[string][]byte, headerCount)
+	for range headerCount {
+		header := Header{string(p.readField()), p.readField()}
+		headers = append(headers, header)
+		r.Headers[header.Key] = header.Value
 	}
-	return record
+	return r, headers
+}
+
+func (p *packedRecords) readInt32() int { return int(int32(binary.BigEndian.Uint32(p.read(4)))) }
+
+func (p *packedRecords) readInt64() int64 { return int64(binary.BigEndian.Uint64(p.read(8))) }
+
+func (p *packedRecords) readField() []byte {
+	if length := p.readInt32(); length >= 0 {
+		return p.read(length)
+	}
+	return nil
+}
+
+// read limits the capacity of its result, so that appending to one field cannot overwrite the next.
+func (p *packedRecords) read(length int) []byte {
+	bytes := (*p)[:length:length]
+	*p = (*p)[length:]
+	return bytes
 }
 
 func encodeRecords(records []NewRecord) []Fields {

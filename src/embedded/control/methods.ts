@@ -11,7 +11,7 @@ import { asWhere } from "../waiting/record-search.ts";
 import { callersTest } from "./callers-test.ts";
 import { EventReader } from "./event-reader.ts";
 import type { Handles, Kind, Targets } from "./handles.ts";
-import { decodeRecords, encodeRecord, withoutNulls } from "./wire-records.ts";
+import { decodeRecords, recordForm, withoutNulls } from "./wire-records.ts";
 
 /** New methods, parameters and fields do not change the version. */
 export const PROTOCOL_VERSION = 1;
@@ -57,13 +57,15 @@ const CLIENT_METHODS = {
     client.configureGroup(group, configs),
   ),
   produce: (client, { topic, records, ...options }) => client.produce(topic, decodeRecords(records), options),
-  records: async (client, { topic, ...options }) => (await client.records(topic, options)).map(encodeRecord),
+  records: async (client, { topic, packed, ...options }) =>
+    recordForm(packed).list(await client.records(topic, options)),
   why: (client, question) => client.why(question),
-  async waitFor(client, { event, timeoutMs, where = false, ...match }, context) {
-    if (where !== false) match.where = asWhere(callersTest(where, context.where));
+  async waitFor(client, { event, timeoutMs, where = false, packed, ...match }, context) {
+    const form = recordForm(packed);
+    if (where !== false) match.where = asWhere(callersTest(where, packed === true, context.where));
     const result = await client.waitFor(event, match, timeoutMs);
-    if (event === "records") return result.map(encodeRecord);
-    return event === "record" ? encodeRecord(result) : result;
+    if (event === "records") return form.list(result);
+    return event === "record" ? form.one(result) : result;
   },
 } satisfies Record<string, Method<Client>>;
 
@@ -144,10 +146,11 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
   registry: { close: taking([], (registry) => registry.close()) },
   fault: { heal: taking([], (fault) => fault.heal()) },
   hold: {
-    next: taking(["timeoutMs"], async (hold, { timeoutMs }, { handles }) => {
+    next: taking(["timeoutMs", "packed"], async (hold, { timeoutMs, packed }, { handles }) => {
+      const form = recordForm(packed);
       const request = await hold.next(timeoutMs);
       const { state: _, records, ...fields } = request;
-      return { handle: handles.add("request", request), ...fields, records: records.map(encodeRecord) };
+      return { handle: handles.add("request", request), ...fields, records: form.list(records) };
     }),
     end: taking([], (hold) => hold.end()),
   },

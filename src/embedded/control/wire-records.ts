@@ -2,6 +2,7 @@
 
 import { invalidValue, isPlainObject } from "../options.ts";
 import { decodedFields, listHeaders, type NewRecord, type RecordCopy } from "../records.ts";
+import { packRecords } from "./packed-records.ts";
 
 const FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 
@@ -25,6 +26,19 @@ export function decodeRecords(records: unknown): (string | NewRecord)[] {
       })),
     };
   });
+}
+
+/** How a call returns records. */
+export interface RecordForm {
+  one(record: RecordCopy): unknown;
+  list(records: readonly RecordCopy[]): unknown;
+}
+
+/** Returns the form that the parameter `packed` chooses. Throws a `HoldfastError` if it is invalid. */
+export function recordForm(packed: unknown = false): RecordForm {
+  if (typeof packed !== "boolean") throw invalid("packed", packed, "true or false");
+  if (packed) return { one: (record) => packRecords([record]), list: packRecords };
+  return { one: encodeRecord, list: (records) => records.map(encodeRecord) };
 }
 
 export function encodeRecord(record: RecordCopy): object {

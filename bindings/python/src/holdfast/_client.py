@@ -5,7 +5,7 @@ from typing import Any, Literal
 
 from ._arguments import Timeout, milliseconds, require
 from ._process import Process, Remote
-from ._records import NewRecord, Position, Record, decode_record, encode_record
+from ._records import NewRecord, Position, Record, encode_record, unpack_records
 
 
 class Client(Remote):
@@ -59,8 +59,10 @@ class Client(Remote):
         isolation: Literal["read_committed", "read_uncommitted"] = "read_committed",
     ) -> list[Record]:
         """Returns the records of a topic, ordered by partition and offset."""
-        found = self._call("records", topic=topic, partition=partition, from_=from_offset, isolation=isolation)
-        return [decode_record(each) for each in found]
+        found = self._call(
+            "records", topic=topic, partition=partition, from_=from_offset, isolation=isolation, packed=True
+        )
+        return list(unpack_records(found))
 
     def wait_for_record(
         self,
@@ -71,7 +73,7 @@ class Client(Remote):
         timeout: Timeout = 15,
     ) -> Record:
         """Returns the first record for which `where` is true, waiting until there is one."""
-        return decode_record(self._wait_where(where, timeout, event="record", topic=topic, partition=partition))
+        return next(unpack_records(self._wait_where(where, timeout, event="record", topic=topic, partition=partition)))
 
     def wait_for_records(
         self,
@@ -84,16 +86,15 @@ class Client(Remote):
     ) -> list[Record]:
         """Returns `count` records for which `where` is true, waiting until there are that many."""
         found = self._wait_where(where, timeout, event="records", topic=topic, count=count, partition=partition)
-        return [decode_record(each) for each in found]
+        return list(unpack_records(found))
 
     def _wait_where(self, where: Callable[[Record], object] | None, timeout: Timeout, **match: object) -> Any:
         __tracebackhide__ = True
         if where is not None and not callable(where):
             raise TypeError(f"where is {where!r}, but must be a function that takes a record.")
-        params = {**match, "target": self._handle, "timeoutMs": milliseconds(timeout)}
+        params = {**match, "target": self._handle, "timeoutMs": milliseconds(timeout), "packed": True}
         params["where"] = None if where is None else "batch"
-        test = None if where is None else lambda fields: where(decode_record(fields))
-        return self._process.call("waitFor", params, test)
+        return self._process.call("waitFor", params, where)
 
     def wait_for(
         self, event: Literal["caught-up", "group", "leader", "isr", "hw"], *, timeout: Timeout = 15, **match: object

@@ -5,7 +5,7 @@ from typing import Any, Literal, NamedTuple, cast
 
 from ._arguments import Timeout, milliseconds
 from ._process import Process, Remote
-from ._records import Record, decode_record
+from ._records import Record, unpack_records
 
 _State = Literal["held", "released", "failed", "dropped"]
 
@@ -39,7 +39,7 @@ class HeldRequest(Remote):
             RequestedPartition(each["topic"], each["partition"], each["offset"]) for each in fields["partitions"]
         ]
         # The records of a Produce request. Their offset is -1, because they are not appended yet.
-        self.records: list[Record] = [decode_record(each) for each in fields["records"]]
+        self.records: list[Record] = list(unpack_records(fields["records"]))
 
     def __repr__(self) -> str:
         return f"<HeldRequest {self.api} from {self.client_id!r} to broker {self.broker}>"
@@ -67,7 +67,7 @@ class Hold(Remote):
 
     def next(self, *, timeout: Timeout = 15) -> HeldRequest:
         """Returns the next held request in order of arrival, waiting up to `timeout` seconds."""
-        return HeldRequest(self._process, self._call("next", timeout_ms=milliseconds(timeout)))
+        return HeldRequest(self._process, self._call("next", timeout_ms=milliseconds(timeout), packed=True))
 
     def end(self) -> None:
         """Stops holding, and releases the requests that are still held. Further calls do nothing."""

@@ -18,6 +18,7 @@ from typing import IO, Any, NoReturn, cast
 from weakref import WeakSet
 
 from ._errors import HoldfastError, error_for
+from ._records import unpack_records
 
 PROTOCOL = 1
 LOG_LINES = 20
@@ -154,7 +155,7 @@ def _test(question: Mapping[str, Any], where: Callable[[Any], object], inbox: Si
     __tracebackhide__ = True
     needed = question["needed"]
     verdicts = []
-    for record in question["records"]:
+    for record in unpack_records(question["packed"]):
         verdicts.append(matches := bool(where(record)))
         needed -= matches
         if needed == 0 or not inbox.empty():

@@ -1,12 +1,17 @@
 import json
 from base64 import b64encode
 from binascii import a2b_base64
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, time
+from struct import Struct
 from typing import Any, NamedTuple, TypedDict
 
 from ._arguments import require
+
+# A packed record's partition, offset, timestamp and number of headers.
+_NUMBERS = Struct(">iqqi")
+_LENGTH = Struct(">i")
 
 
 class _Value(TypedDict):
@@ -70,23 +75,36 @@ def encode_record(record: str | bytes | NewRecord) -> dict[str, Any]:
     return fields
 
 
-def decode_record(fields: Mapping[str, Any]) -> Record:
-    headers = [(each["key"], _decode(each["value"])) for each in fields["headerList"]]
-    # The constructor of a frozen class takes as long as all the rest.
-    record = object.__new__(Record)
-    vars(record).update(
-        topic=fields["topic"],
-        partition=fields["partition"],
-        offset=fields["offset"],
-        timestamp=fields["timestamp"],
-        key=_decode(fields["key"]),
-        value=_decode(fields["value"]),
-        headers=dict(headers),
-        decoded_key=fields.get("decodedKey"),
-        decoded_value=fields.get("decodedValue"),
-        header_list=headers,
-    )
-    return record
+def unpack_records(packed: str) -> Iterator[Record]:
+    """Reads the packed records of the control protocol."""
+    data = a2b_base64(packed)
+    read_length = _LENGTH.unpack_from
+    at = 0
+    while at < len(data):
+        partition, offset, timestamp, header_count = _NUMBERS.unpack_from(data, at)
+        at += _NUMBERS.size
+        fields: list[Any] = []
+        for _ in range(5 + 2 * header_count):
+            (length,) = read_length(data, at)
+            at += 4
+            fields.append(None if length < 0 else data[at : (at := at + length)])
+        topic, key, value, decoded_key, decoded_value = fields[:5]
+        headers = [(fields[each].decode(), fields[each + 1]) for each in range(5, len(fields), 2)]
+        # The constructor of a frozen class takes as long as all the rest.
+        record = object.__new__(Record)
+        vars(record).update(
+            topic=topic.decode(),
+            partition=partition,
+            offset=offset,
+            timestamp=timestamp,
+            key=key,
+            value=value,
+            headers=dict(headers),
+            decoded_key=None if decoded_key is None else decoded_key.decode(),
+            decoded_value=None if decoded_value is None else decoded_value.decode(),
+            header_list=headers,
+        )
+        yield record
 
 
 def _encode_headers(headers: Any) -> list[dict[str, object]]:
@@ -113,7 +131,3 @@ def _iso_format(value: object) -> str:
 
 
 _JSON = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_iso_format)
-
-
-def _decode(value: Mapping[str, str] | None) -> bytes | None:
-    return None if value is None else a2b_base64(value["base64"])

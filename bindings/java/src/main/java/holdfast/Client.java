@@ -66,7 +66,9 @@ public abstract class Client {
 
   /** Returns records. The options are "partition", "from" and "isolation". */
   public List<TopicRecord> records(String topic, Map<String, ?> options) {
-    return Json.items(remote.call("records", Json.with(options, "topic", topic))).map(TopicRecord::decode).toList();
+    var params = Json.with(options, "topic", topic);
+    params.put("packed", true);
+    return PackedRecords.unpack(remote.call("records", params));
   }
 
   /** Waits up to 15 s for the first record of a topic. */
@@ -82,8 +84,9 @@ public abstract class Client {
   /** Waits for the first record that {@code where} accepts. */
   public TopicRecord waitForRecord(String topic, Predicate<TopicRecord> where, Duration timeout) {
     var params = Map.of(
-        "event", "record", "topic", topic, "where", "batch", "timeoutMs", MILLISECONDS.convert(timeout));
-    return TopicRecord.decode(remote.call("waitFor", params, where));
+        "event", "record", "topic", topic, "where", "batch", "packed", true,
+        "timeoutMs", MILLISECONDS.convert(timeout));
+    return PackedRecords.unpack(remote.call("waitFor", params, where)).getFirst();
   }
 
   /** Waits up to 15 s for {@code count} records, and returns them ordered by partition and offset. */
@@ -94,9 +97,9 @@ public abstract class Client {
   /** Waits for {@code count} records that {@code where} accepts. */
   public List<TopicRecord> waitForRecords(String topic, int count, Predicate<TopicRecord> where, Duration timeout) {
     var params = Map.of(
-        "event", "records", "topic", topic, "count", count, "where", "batch",
+        "event", "records", "topic", topic, "count", count, "where", "batch", "packed", true,
         "timeoutMs", MILLISECONDS.convert(timeout));
-    return Json.items(remote.call("waitFor", params, where)).map(TopicRecord::decode).toList();
+    return PackedRecords.unpack(remote.call("waitFor", params, where));
   }
 
   /** Waits up to 15 s for a condition, as in {@code waitFor("caught-up", Map.of("group", "billing"))}. */

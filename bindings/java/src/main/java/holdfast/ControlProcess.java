@@ -69,7 +69,7 @@ final class ControlProcess implements AutoCloseable {
         Object verdicts = true; // This ends the wait if the predicate throws.
         try {
           JsonObject question = message.getAsJsonObject("params");
-          if (question.has("records")) verdicts = test(question, where, inbox);
+          if (question.has("packed")) verdicts = test(question, where, inbox);
         } finally {
           send(Map.of("jsonrpc", "2.0", "id", message.get("id"), "result", verdicts));
         }
@@ -86,8 +86,8 @@ final class ControlProcess implements AutoCloseable {
   private static List<Boolean> test(JsonObject question, Predicate<TopicRecord> where, BlockingQueue<?> inbox) {
     var verdicts = new ArrayList<Boolean>();
     long needed = question.get("needed").getAsLong();
-    for (JsonElement record : question.getAsJsonArray("records")) {
-      verdicts.add(where.test(TopicRecord.decode(record)));
+    for (TopicRecord record : PackedRecords.unpack(question.get("packed"))) {
+      verdicts.add(where.test(record));
       if (verdicts.getLast()) needed--;
       if (needed == 0 || !inbox.isEmpty() || Thread.currentThread().isInterrupted()) break;
     }

@@ -67,7 +67,7 @@ public final class HeldRequest {
 
   /** Returns the records of a Produce request. Their offset is -1, because they are not appended yet. */
   public List<TopicRecord> records() {
-    return Json.items(field("records")).map(TopicRecord::decode).toList();
+    return PackedRecords.unpack(field("records"));
   }
 
   /** Returns "held", "released", "failed" or "dropped". A request is also dropped if its connection closes. */

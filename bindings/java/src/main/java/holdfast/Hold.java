@@ -18,7 +18,7 @@ public final class Hold implements AutoCloseable {
 
   /** Returns the next held request in order of arrival. */
   public HeldRequest next(Duration timeout) {
-    return new HeldRequest(remote.open("next", Map.of("timeoutMs", timeout.toMillis())));
+    return new HeldRequest(remote.open("next", Map.of("timeoutMs", timeout.toMillis(), "packed", true)));
   }
 
   /** Stops holding, and releases the requests that are still held. Further calls do nothing. */

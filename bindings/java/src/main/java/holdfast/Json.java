@@ -43,8 +43,4 @@ final class Json {
   static Object encode(byte[] bytes) {
     return bytes == null ? null : Map.of("base64", Base64.getEncoder().encodeToString(bytes));
   }
-
-  static byte[] decode(JsonElement bytes) {
-    return bytes.isJsonNull() ? null : Base64.getDecoder().decode(text(bytes, "base64"));
-  }
 }

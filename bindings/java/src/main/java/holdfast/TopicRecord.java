@@ -2,8 +2,6 @@ package holdfast;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -82,22 +80,5 @@ public record TopicRecord(
     String text = new String(bytes, UTF_8);
     boolean isPrintable = text.chars().noneMatch(each -> each == 0xfffd || Character.isISOControl(each));
     return isPrintable ? '"' + text + '"' : "0x" + HexFormat.of().formatHex(bytes);
-  }
-
-  static TopicRecord decode(JsonElement record) {
-    JsonObject fields = record.getAsJsonObject();
-    List<Header> headers = Json.items(fields.get("headerList"))
-        .map(header -> new Header(Json.text(header, "key"), Json.decode(header.getAsJsonObject().get("value"))))
-        .toList();
-    return new TopicRecord(
-        fields.get("topic").getAsString(),
-        fields.get("partition").getAsInt(),
-        fields.get("offset").getAsLong(),
-        Instant.ofEpochMilli(fields.get("timestamp").getAsLong()),
-        Json.decode(fields.get("key")),
-        Json.decode(fields.get("value")),
-        new HeaderMap(headers),
-        Json.text(fields, "decodedKey"),
-        Json.text(fields, "decodedValue"));
   }
 }
