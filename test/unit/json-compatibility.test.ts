@@ -217,3 +217,30 @@ test("a stored schema with an invalid keyword that was not checked stays readabl
     assert.throws(() => parseJsonSchema(textOf(schema), [], true), /points to nothing|propertyNames is 5/);
   }
 });
+
+test("bounds beyond 2^53 are compared with all their digits", () => {
+  const [even, odd] = [JSON.rawJSON("9007199254740992"), JSON.rawJSON("9007199254740993")];
+  const integer = (bounds: object) => ({ type: "integer", ...bounds });
+  for (const [keyword, narrow, wide] of [
+    ["maximum", even, odd],
+    ["exclusiveMaximum", even, odd],
+    ["minimum", odd, even],
+    ["exclusiveMinimum", odd, even],
+    ["multipleOf", odd, JSON.rawJSON("3")],
+  ] as const) {
+    const [narrower, wider] = [integer({ [keyword]: narrow }), integer({ [keyword]: wide })];
+    assert.deepEqual(conflictsOf(narrower, narrower), [], keyword);
+    assert.deepEqual(conflictsOf(narrower, wider), [], keyword);
+    assert.deepEqual(conflictsOf(wider, narrower), [
+      `: ${keyword} is ${narrow.rawJSON} for the reader, but ${wide.rawJSON} for the writer`,
+    ]);
+  }
+  assert.equal(conflictsOf(integer({ multipleOf: odd }), integer({ multipleOf: 2 })).length, 1);
+  // The alternatives overlap at the even number, which the reader therefore rejects.
+  const low = integer({ maximum: even });
+  assert.notDeepEqual(
+    conflictsOf(low, { oneOf: [integer({ exclusiveMaximum: odd }), integer({ minimum: even })] }, "exact"),
+    [],
+  );
+  assert.deepEqual(conflictsOf(low, { oneOf: [low, integer({ minimum: odd })] }, "exact"), []);
+});

@@ -3,6 +3,7 @@ import { Comparison, type Conflict, conflict } from "../comparison.ts";
 import { type Evaluation, merged, strictestForm } from "./json-evaluation.ts";
 import { areDisjoint, narrowed, resolved } from "./json-narrowing.ts";
 import type { ArrayShape, Bounds, CombinedShape, ObjectShape, Shape, UnevaluatedShape } from "./json-shapes.ts";
+import { compareNumbers, type ExactNumber, isMultipleOf } from "./json-values.ts";
 import { PropertyPatterns } from "./property-patterns.ts";
 
 /**
@@ -296,13 +297,13 @@ function* boundConflicts(reader: Bounds, writer: Bounds): Iterable<Conflict> {
   for (const [keyword, read] of reader) {
     const written = writer.get(keyword);
     if (written === undefined) yield conflict(`only the reader has ${keyword} ${read}`);
-    else if (read !== written && !isLooser(keyword, read, written))
+    else if (compareNumbers(read, written) !== 0 && !isLooser(keyword, read, written))
       yield conflict(`${keyword} is ${read} for the reader, but ${written} for the writer`);
   }
 }
 
-function isLooser(keyword: string, read: number, written: number): boolean {
-  // Rounding hides the error of a division such as 0.3 / 0.1.
-  if (keyword === "multipleOf") return Number.isInteger(Number((written / read).toPrecision(15)));
-  return /max/i.test(keyword) ? read > written : read < written;
+function isLooser(keyword: string, read: ExactNumber, written: ExactNumber): boolean {
+  if (keyword === "multipleOf") return isMultipleOf(written, read);
+  const order = compareNumbers(read, written);
+  return /max/i.test(keyword) ? order > 0 : order < 0;
 }

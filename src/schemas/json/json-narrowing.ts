@@ -2,6 +2,7 @@
 import type { Budget } from "../limits.ts";
 import { closed, merged } from "./json-evaluation.ts";
 import type { Bounds, Shape } from "./json-shapes.ts";
+import { compareNumbers } from "./json-values.ts";
 
 const TYPES: readonly string[] = ["null", "boolean", "integer", "number", "string", "array", "object"];
 
@@ -97,8 +98,9 @@ function typeOfText(json: string): string {
 function endsBefore(lower: Bounds, upper: Bounds): boolean {
   return [...lower].some(([end, last]) =>
     [...upper].some(([start, first]) => {
-      const touches = last === first && (end.startsWith("exclusive") || start.startsWith("exclusive"));
-      return /max/i.test(end) && /min/i.test(start) && (last < first || touches);
+      const order = compareNumbers(last, first);
+      const touches = order === 0 && (end.startsWith("exclusive") || start.startsWith("exclusive"));
+      return /max/i.test(end) && /min/i.test(start) && (order < 0 || touches);
     }),
   );
 }

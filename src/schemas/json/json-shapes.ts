@@ -3,9 +3,10 @@ import { SchemaError } from "../limits.ts";
 import type { Reference } from "../typed-value.ts";
 import type { Branch, Evaluation } from "./json-evaluation.ts";
 import { parseNodes, REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.ts";
+import { type ExactNumber, exactNumber } from "./json-values.ts";
 
 /** Numeric keywords, such as `maxLength`, and their values. */
-export type Bounds = ReadonlyMap<string, number>;
+export type Bounds = ReadonlyMap<string, ExactNumber>;
 
 interface Bounded {
   readonly bounds: Bounds;
@@ -260,7 +261,7 @@ class ShapeReader {
 
   private readCount(node: SchemaNode, keyword: string): number | undefined {
     const isSkipped = !this.isStrict && !(node.keywords.get(keyword) instanceof JsonNumber);
-    return isSkipped ? undefined : boundsOf(node, [keyword]).get(keyword);
+    return isSkipped ? undefined : boundOf(node, keyword)?.value;
   }
 
   /** Returns what a schema evaluates. Its own `unevaluated…` counts only if it is `isInner` to the schema that asks. */
@@ -321,10 +322,10 @@ export function canonicalText(json: Json): string {
 }
 
 function boundsOf(node: SchemaNode, keys: readonly string[]): Bounds {
-  const bounds = new Map<string, number>();
+  const bounds = new Map<string, ExactNumber>();
   for (const key of keys) {
     const bound = boundOf(node, key);
-    if (bound !== undefined) bounds.set(key, bound.value);
+    if (bound !== undefined) bounds.set(key, exactNumber(bound.text));
   }
   return bounds;
 }
