@@ -22,6 +22,10 @@ test("both ways of parsing have the same limits, and find the same repeated name
     for (const inner of ["", "1"]) texts.push("[".repeat(count) + inner + "]".repeat(count));
   for (const exponent of ["e", "E-", "e+"]) for (const count of [9, 10]) texts.push(`1${exponent}${"1".repeat(count)}`);
   for (const count of [1000, 1001]) for (const start of ["", "0."]) texts.push(start + "1".repeat(count));
+  for (const start of ["", "é", "x".repeat(23), "x".repeat(24), "x".repeat(70_000)])
+    for (const end of ["", "\\", "\\x", "\\/\\b\\f\\n\\r\\t", "\\u00e", "\\u00eG", "\\uD83d", "\t", "\x7f"])
+      texts.push(`"${start}${end}`, `"${start}${end}"`, `{"${start}${end}":1,"${start}${end}":2}`);
+  texts.push('{"é":1,"\\u00e9":2}', "\uFEFF1", "tru", "nul1");
   for (const text of texts) assert.equal(outcomeOf(text, "index"), outcomeOf(text, "tree"), text);
 });
 
@@ -48,6 +52,8 @@ test("the index of random and damaged texts has the values and errors of the tre
       const at = random.below(text.length + 1);
       text = text.slice(0, at) + random.pick(["", ...'{}[],:"\\-+.e01 \0']) + text.slice(at + random.below(2));
     }
+    // The damage may have split a surrogate pair, which UTF-8 cannot represent.
+    text = text.toWellFormed();
     const outcome = outcomeOf(text, "tree");
     assert.equal(outcomeOf(text, "index"), outcome, text);
     if (outcome?.startsWith("Invalid JSON")) continue;

@@ -1,5 +1,7 @@
+import { isUtf8 } from "node:buffer";
 import type { RecordInput } from "../../core/protocol/records/builder.ts";
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { withoutByteOrderMark } from "../../schemas/json-bytes.ts";
 import { JsonInput } from "../../schemas/json-input.ts";
 import type { Outline } from "../../schemas/outline.ts";
 import { type SchemaPart, splitSchemaId } from "../../schemas/schema-id.ts";
@@ -10,7 +12,6 @@ import { parseSchemaChoice } from "./schema-choice.ts";
 import { type SchemaEncoder, SchemaRegistry } from "./schema-registry.ts";
 
 const SCHEMA_FILE = /\.(avsc|proto|json)$/i;
-const UTF8 = new TextDecoder("utf-8", { fatal: true });
 
 export type JsonRecord = Omit<RecordInput, "value"> & { readonly value: Uint8Array | JsonInput | null };
 
@@ -110,7 +111,7 @@ function encodePart(
   place: string | number,
 ): Uint8Array {
   try {
-    const input = json instanceof JsonInput ? json : new JsonInput(textOf(json));
+    const input = json instanceof JsonInput ? json : inputOf(json);
     const encoded = encode(input);
     const repeated = input.repeatedName();
     if (repeated !== null)
@@ -123,10 +124,7 @@ function encodePart(
   }
 }
 
-function textOf(json: Uint8Array): string {
-  try {
-    return UTF8.decode(json);
-  } catch {
-    throw new EncodingError("It is not UTF-8.");
-  }
+function inputOf(json: Uint8Array): JsonInput {
+  if (!isUtf8(json)) throw new EncodingError("It is not UTF-8.");
+  return new JsonInput(withoutByteOrderMark(json));
 }

@@ -1,5 +1,6 @@
 import { concatBytes } from "../../core/base/bytes.ts";
 import { Failure } from "../../runtime/failure.ts";
+import { skipCharacters } from "../../schemas/json-bytes.ts";
 import { ARRAY, ARRAY_END, BACKSLASH, COLON, COMMA, OBJECT, OBJECT_END, QUOTE } from "../../schemas/json-codes.ts";
 
 /**
@@ -212,22 +213,6 @@ class JsonSplitter {
     this.lastByte = 0;
     return value;
   }
-}
-
-/** Returns the position of the next quotation mark, backslash or control character in a string. */
-function skipCharacters(bytes: Uint8Array, view: DataView, from: number): number {
-  let at = from;
-  for (; at + 4 <= bytes.length; at += 4) {
-    const word = view.getInt32(at, true);
-    // In each term, a byte borrows from its top bit if it is a control character, a quotation mark or a backslash.
-    const borrows = (word - 0x2020_2020) | ((word ^ 0x2222_2222) - 0x0101_0101) | ((word ^ 0x5c5c_5c5c) - 0x0101_0101);
-    if ((borrows & ~word & 0x8080_8080) !== 0) break;
-  }
-  for (const { length } = bytes; at < length; at++) {
-    const byte = bytes[at];
-    if (byte === QUOTE || byte === BACKSLASH || byte < SPACE) break;
-  }
-  return at;
 }
 
 /** `byte` is 0 at the beginning of a value. */

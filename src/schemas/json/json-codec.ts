@@ -1,4 +1,6 @@
+import { ByteSource } from "../byte-source.ts";
 import type { FormatCodec } from "../codec.ts";
+import { withoutByteOrderMark } from "../json-bytes.ts";
 import { JsonInput } from "../json-input.ts";
 import { compactJson, quoteLongNumbers } from "../json-text.ts";
 import { type DecodedValue, DecodingError, type ShownValue, toShownText } from "../shown-value.ts";
@@ -37,9 +39,9 @@ export function jsonCodec(text: string, references: readonly Reference[]): Forma
   };
   return {
     decode(bytes) {
-      const whole = toShownText(bytes);
-      const json = whole.startsWith("\uFEFF") ? whole.slice(1) : whole;
-      const { isValid, hasSpaces } = new JsonIndex(json);
+      const body = withoutByteOrderMark(bytes);
+      const json = toShownText(body);
+      const { isValid, hasSpaces } = new JsonIndex(body);
       try {
         // JSON that exceeds the limits of validation is still shown.
         if (!isValid) JSON.parse(json);
@@ -51,9 +53,13 @@ export function jsonCodec(text: string, references: readonly Reference[]): Forma
     write(input, out) {
       validator.check(schema(), input);
       // The text is sent unchanged, because parsing would round large numbers.
-      out.text(input.text);
+      out.bytes(input.bytes);
     },
-    validate: (bytes) => validator.check(schema(), new JsonInput(toShownText(bytes))),
+    validate(bytes) {
+      const parsed = schema();
+      new ByteSource(bytes).skipText(bytes.length);
+      validator.check(parsed, new JsonInput(bytes));
+    },
     isQuick: (size) => size <= QUICK_BYTES,
     outline: () => jsonOutline(schema(), validator),
   };

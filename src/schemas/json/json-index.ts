@@ -1,5 +1,5 @@
+import { skipCharacters } from "../json-bytes.ts";
 import { ARRAY, ARRAY_END, BACKSLASH, COLON, COMMA, OBJECT, OBJECT_END, QUOTE } from "../json-codes.ts";
-import { endOfString } from "../json-text.ts";
 import { MAX_DIGITS, MAX_EXPONENT_DIGITS } from "../json-tree.ts";
 import { MAX_NESTING } from "../limits.ts";
 import { type ExactNumber, exactNumber } from "./json-values.ts";
@@ -9,6 +9,8 @@ export const TYPE = { null: 1, boolean: 2, integer: 4, number: 8, string: 16, ar
 export const ALL_TYPES = 127;
 /** Marks a string or number that is more than the plain characters or few digits of its text. */
 const NEEDS_PARSING = 128;
+/** Marks a string that may have other characters than ASCII. */
+const NEEDS_DECODING = 256;
 
 /** A value, or the name of a member, as the position of its four cells. */
 export type Node = number;
@@ -23,12 +25,14 @@ const NEXT = 3;
 const CELLS = 4;
 
 const INVALID = -1;
-/** Length from which `JSON.parse` checks a string faster than a loop does. */
-const NATIVE_STRING_CHARS = 80;
+/** Number of bytes at the beginning of a string that are hashed. The others are skipped faster. */
+const HASHED_BYTES = 24;
+const SHORT_ESCAPES = new Set(Array.from('"\\/bfnrt', (char) => char.charCodeAt(0)));
 const EXACT_DIGITS = 15;
 /** Number of names up to which comparing all pairs is faster than a `Map`. */
 const FEW_NAMES = 48;
-const SHARED_CODES = new Uint16Array(32 * 1024);
+const SHARED_CODES = new Uint8Array(64 * 1024);
+const SHARED_VIEW = new DataView(SHARED_CODES.buffer);
 const SHARED_CELLS = new Int32Array(4096 * CELLS);
 /** The memory of `SHARED_CODES`. It is set on first use, because a browser tab has no `Buffer`. */
 let sharedBytes: Buffer | undefined;
@@ -38,27 +42,36 @@ let sharedBytes: Buffer | undefined;
  * takes. An index is usable only until the next one is made.
  */
 export class JsonIndex {
-  readonly text: string;
+  /** Number of bytes in the text. */
+  readonly size: number;
   readonly isValid: boolean;
   /** Whether there are spaces outside of strings. */
   hasSpaces = false;
   /** Whether an object had a name twice. The name has its last value. */
   hasRepeatedName = false;
-  /** The code units of the text, followed by a 0. An array is read twice as fast as a string. */
-  private readonly codes: Uint16Array;
+  /** The bytes of the text, followed by a 0. */
+  private readonly codes: Uint8Array;
+  private readonly view: DataView;
+  private readonly buffer: Buffer;
+  /** All bytes as Latin-1 once a value is needed, because slicing a string costs far less than decoding one. */
+  private characters = "";
   private cells = SHARED_CELLS;
   private used = 0;
   /** Hash of the beginning of the last string. */
   private hash = 0;
 
-  constructor(text: string) {
-    this.text = text;
-    this.codes = text.length < SHARED_CODES.length ? SHARED_CODES : new Uint16Array(text.length + 1);
+  /** `bytes` must be valid UTF-8. */
+  constructor(bytes: Uint8Array) {
+    const isShared = bytes.length < SHARED_CODES.length;
     sharedBytes ??= Buffer.from(SHARED_CODES.buffer);
-    (this.codes === SHARED_CODES ? sharedBytes : Buffer.from(this.codes.buffer)).write(text, 0, "utf16le");
-    this.codes[text.length] = 0;
+    this.size = bytes.length;
+    this.codes = isShared ? SHARED_CODES : new Uint8Array(this.size + 1);
+    this.view = isShared ? SHARED_VIEW : new DataView(this.codes.buffer);
+    this.buffer = isShared ? sharedBytes : Buffer.from(this.codes.buffer);
+    this.codes.set(bytes);
+    this.codes[this.size] = 0;
     const end = this.scanValue(0, 0);
-    this.isValid = end !== INVALID && this.skipSpaces(end) === text.length;
+    this.isValid = end !== INVALID && this.skipSpaces(end) === this.size;
   }
 
   typeOf(node: Node): number {
@@ -82,29 +95,32 @@ export class JsonIndex {
     return name + CELLS;
   }
 
-  /** Returns the number of characters that a string or number has in the text. */
+  /** Returns the number of bytes that a string or number has in the text. */
   width(node: Node): number {
     return this.cells[node + TO] - this.cells[node + FROM];
   }
 
   string(node: Node): string {
-    const { cells, text } = this;
-    if (cells[node] === TYPE.string) return text.slice(cells[node + FROM] + 1, cells[node + TO] - 1);
-    return JSON.parse(text.slice(cells[node + FROM], cells[node + TO])) as string;
+    const { cells, buffer } = this;
+    const from = cells[node + FROM];
+    const to = cells[node + TO];
+    if (cells[node] === TYPE.string) return this.ascii(from + 1, to - 1);
+    if ((cells[node] & NEEDS_PARSING) === 0) return buffer.toString("utf8", from + 1, to - 1);
+    return JSON.parse(buffer.toString("utf8", from, to)) as string;
   }
 
-  /** Returns whether a string is written as exactly these code units. */
+  /** Returns whether a string is written as exactly these bytes, without escapes. */
   isSpelled(node: Node, expected: readonly number[]): boolean {
     const { cells, codes } = this;
-    if (cells[node] !== TYPE.string || this.width(node) !== expected.length + 2) return false;
+    if ((cells[node] & NEEDS_PARSING) !== 0 || this.width(node) !== expected.length + 2) return false;
     for (let at = 0, from = cells[node + FROM] + 1; at < expected.length; at++)
       if (codes[from + at] !== expected[at]) return false;
     return true;
   }
 
   number(node: Node): ExactNumber {
-    const { cells, text } = this;
-    if ((cells[node] & NEEDS_PARSING) !== 0) return exactNumber(text.slice(cells[node + FROM], cells[node + TO]));
+    const { cells } = this;
+    if ((cells[node] & NEEDS_PARSING) !== 0) return exactNumber(this.ascii(cells[node + FROM], cells[node + TO]));
     let value = 0;
     for (let at = cells[node + FROM]; at < cells[node + TO]; at++) value = 10 * value + this.codes[at] - 48;
     return value;
@@ -130,6 +146,11 @@ export class JsonIndex {
     return Object.fromEntries(this.children(node).map(entry));
   }
 
+  private ascii(from: number, to: number): string {
+    this.characters ||= this.buffer.toString("latin1", 0, this.size);
+    return this.characters.slice(from, to);
+  }
+
   // The following methods return the position after what they scan, or `INVALID`.
 
   private scanValue(start: number, depth: number): number {
@@ -141,7 +162,7 @@ export class JsonIndex {
     if (code === ARRAY) return this.scanChildren(at, depth + 1, TYPE.array, ARRAY_END);
     if (code < COLON) return this.scanNumber(at);
     const word = code === 116 ? "true" : code === 102 ? "false" : "null";
-    if (!this.text.startsWith(word, at)) return INVALID;
+    for (let each = 0; each < word.length; each++) if (this.codes[at + each] !== word.charCodeAt(each)) return INVALID;
     return this.add(word === "null" ? TYPE.null : TYPE.boolean, at, at + word.length);
   }
 
@@ -163,7 +184,8 @@ export class JsonIndex {
         at = this.skipSpaces(at);
         if (this.codes[at++] !== COLON) return INVALID;
         hash = this.hash;
-        mayRepeat ||= this.cells[child] !== TYPE.string || ((seen & (1 << hash)) !== 0 && this.mayHaveName(node, hash));
+        mayRepeat ||=
+          (this.cells[child] & NEEDS_PARSING) !== 0 || ((seen & (1 << hash)) !== 0 && this.mayHaveName(node, hash));
         seen |= 1 << hash;
       }
       at = this.scanValue(at, depth);
@@ -183,29 +205,41 @@ export class JsonIndex {
   private scanString(from: number): number {
     const { codes } = this;
     let hash = 0;
-    for (let at = from + 1, limit = at + NATIVE_STRING_CHARS; at < limit; at++) {
+    let allBits = 0;
+    let at = from + 1;
+    for (const limit = at + HASHED_BYTES; at < limit; at++) {
       const code = codes[at];
       if (code === QUOTE) {
         this.hash = hash & 0x3fff_ffff;
-        return this.add(TYPE.string, from, at + 1);
+        return this.add(allBits < 0x80 ? TYPE.string : TYPE.string | NEEDS_DECODING, from, at + 1);
       }
       if (code === BACKSLASH || code < 32) break;
       hash = ((hash << 5) + hash + code) | 0;
+      allBits |= code;
     }
     this.hash = hash & 0x3fff_ffff;
-    return this.scanLongString(from);
+    return this.scanRestOfString(from, at);
   }
 
-  /** Scans a string that is long or has escapes. */
-  private scanLongString(from: number): number {
-    const { text } = this;
-    const end = endOfString(text, from);
-    try {
-      const hasEscapes = (JSON.parse(text.slice(from, end)) as string).length + 2 < end - from;
-      return this.add(hasEscapes ? TYPE.string | NEEDS_PARSING : TYPE.string, from, end);
-    } catch {
-      return INVALID;
+  /** Scans a string that is long or has escapes, from `start` on. */
+  private scanRestOfString(from: number, start: number): number {
+    const { codes, view } = this;
+    let type = TYPE.string | NEEDS_DECODING;
+    let at = skipCharacters(codes, view, start);
+    while (codes[at] === BACKSLASH) {
+      type |= NEEDS_PARSING;
+      at = this.scanEscape(at);
+      if (at === INVALID) return INVALID;
+      at = skipCharacters(codes, view, at);
     }
+    return codes[at] === QUOTE ? this.add(type, from, at + 1) : INVALID;
+  }
+
+  private scanEscape(from: number): number {
+    const { codes } = this;
+    if (codes[from + 1] !== 117) return SHORT_ESCAPES.has(codes[from + 1]) ? from + 2 : INVALID;
+    for (let at = from + 2; at < from + 6; at++) if (!isHexDigit(codes[at])) return INVALID;
+    return from + 6;
   }
 
   private scanNumber(from: number): number {
@@ -223,7 +257,7 @@ export class JsonIndex {
     const isShort = end - from <= EXACT_DIGITS;
     let isInteger = end === point;
     if (!isInteger && !(end === mark && isShort && this.codes[end - 1] !== 48)) {
-      const value = Number(this.text.slice(from, end));
+      const value = Number(this.ascii(from, end));
       isInteger = Math.floor(value) === value;
     }
     const isPlain = end === point && isShort && whole === from;
@@ -285,4 +319,8 @@ export class JsonIndex {
     }
     this.cells[link] = NONE;
   }
+}
+
+function isHexDigit(code: number): boolean {
+  return (code >= 48 && code <= 57) || (code >= 65 && code <= 70) || (code >= 97 && code <= 102);
 }

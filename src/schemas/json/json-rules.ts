@@ -50,7 +50,7 @@ export type GeneralRule =
 
 export interface Property {
   readonly name: string;
-  /** The code units of the name. */
+  /** The name in UTF-8. */
   readonly codes: readonly number[];
   /** Undefined if only `required` names the property. */
   readonly rules: Rules | undefined;
@@ -225,7 +225,8 @@ export class RuleBook {
     const names = [...new Set([...declared.keys(), ...required])];
     const inOrder = names.map((name, position) => ({
       name,
-      codes: name.split("").map((unit) => unit.charCodeAt(0)),
+      // Half of a surrogate pair can only be written with an escape, and no string is spelled with a bare 0.
+      codes: name.isWellFormed() ? [...Buffer.from(name)] : [0],
       rules: declared.get(name),
       isRequired: required.has(name),
       position,

@@ -22,14 +22,14 @@ export class JsonValidator {
       const walk = new JsonWalk(index, true);
       return matches(walk, target) ? undefined : toEncodingError(walk.mismatches, index);
     };
-    const error = withTimeLimit(index.text.length, explain, throwTooSlow);
+    const error = withTimeLimit(index.size, explain, throwTooSlow);
     if (error !== undefined) throw error;
   }
 
   /** Returns whether the value matches; false also if that cannot be checked, for which `check` gives the reason. */
   accepts(schema: Subschema, value: unknown): boolean {
     const target = this.book.targetOf(schema);
-    const index = new JsonIndex(JSON.stringify(value));
+    const index = new JsonIndex(Buffer.from(JSON.stringify(value)));
     try {
       return index.isValid && isMatch(index, target, this.book.hasProblems);
     } catch (error) {
@@ -46,7 +46,7 @@ function isMatch(index: JsonIndex, target: Target, explains: boolean): boolean {
     result = matches(new JsonWalk(index, explains), target);
     return result;
   };
-  return tryWithoutTimeLimit(walk) ? result : withTimeLimit(index.text.length, walk, throwTooSlow);
+  return tryWithoutTimeLimit(walk) ? result : withTimeLimit(index.size, walk, throwTooSlow);
 }
 
 function matches(walk: JsonWalk, target: Target): boolean {
