@@ -123,3 +123,19 @@ test("a quiet partition's record is acknowledged before the bulk writes that cam
   assert.ok(copied() < 8, "the record has waited for all of them");
   busy.until(() => copied() === 8, 1000, "the bulk writes are copied");
 });
+
+test("followers fetch a new topic at once, and keep their connections and sessions", () => {
+  const idle = startIdle({ "replica.fetch.wait.max.ms": "10000" });
+  const traffic = (): number[] => {
+    const { connectionsAccepted = 0, connectionsClosed = 0 } = idle.node(1).serverMetrics ?? {};
+    return [connectionsAccepted, connectionsClosed];
+  };
+  const before = traffic();
+  idle.createTopic("new", [[1, ...FOLLOWERS]]);
+  idle.run(50);
+  const errors: string[] = [];
+  idle.beginWrite("x", { topic: "new" }, ({ error }) => errors.push(error));
+  idle.run(50);
+  assert.deepEqual(errors, ["NONE"]);
+  assert.deepEqual(traffic(), before);
+});

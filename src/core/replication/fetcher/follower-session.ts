@@ -28,8 +28,8 @@ export class SessionEntry {
 export class FollowerSession {
   id = 0;
   epoch = 0;
-  /** Whether the leader has offered to tell fetched from durable records in this session. */
-  allowsFetchingAhead = false;
+  /** Whether the leader has offered to take notices in this session, and to tell fetched from durable records. */
+  takesNotices = false;
   private readonly members = new Set<SessionEntry>();
   /** Members whose partitions are no longer followed. */
   private unfollowed: SessionEntry[] = [];
@@ -109,7 +109,7 @@ export class FollowerSession {
   onResponse(sessionId: number, allowsFetchingAhead: boolean): void {
     if (this.isFull) {
       this.id = sessionId;
-      this.allowsFetchingAhead = allowsFetchingAhead && sessionId !== 0;
+      this.takesNotices = allowsFetchingAhead && sessionId !== 0;
     }
     if (this.id !== 0) this.epoch = this.epoch === MAX_EPOCH ? 1 : this.epoch + 1;
   }
@@ -117,7 +117,7 @@ export class FollowerSession {
   /** Makes the next fetch start a new session, which also closes the old one at the leader. */
   end(): void {
     this.epoch = 0;
-    this.allowsFetchingAhead = false;
+    this.takesNotices = false;
     this.unfollowed = [];
     for (const entry of this.members) entry.isInSession = false;
     this.members.clear();

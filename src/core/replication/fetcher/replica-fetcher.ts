@@ -13,7 +13,7 @@ import type { ReplicaContext } from "../replica-context.ts";
 import { FollowerThrottle } from "../throttles/follower-throttle.ts";
 import { cleaningReportOf } from "../tombstone-agreement.ts";
 import { CatchUpThrottle } from "./catch-up-throttle.ts";
-import { DurableNotices } from "./durable-notices.ts";
+import { FetchNotices } from "./fetch-notices.ts";
 import { FetchedPartitions } from "./fetched-partitions.ts";
 import type { FetcherSettings } from "./fetcher-settings.ts";
 import { hasUnwrittenData } from "./follower-log.ts";
@@ -86,7 +86,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private count = 0;
   private writingCount = 0;
   private readonly session = new FollowerSession();
-  private readonly notices: DurableNotices;
+  private readonly notices: FetchNotices;
   readonly fetched: FetchedPartitions;
   private readonly catchUpThrottle = new CatchUpThrottle();
   private readonly transfers: TransferTimer;
@@ -132,7 +132,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       incarnationId,
       stamper: new Stamper(manager.ports),
     });
-    this.notices = new DurableNotices(manager, this.link, this.session);
+    this.notices = new FetchNotices(manager, this.link, this.session);
     this.onApplied = onApplied;
     this.transfers = new TransferTimer(manager.ports);
     this.link.listener = this.transfers;
@@ -259,7 +259,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   /** Called by the partition when the journal has taken a write to its log. */
   onJournaling(fetchState: PartitionFetchState): void {
     const { log, isr } = fetchState.partition;
-    if (!this.session.allowsFetchingAhead || this.fetched.bytes > MAX_AHEAD_BYTES || !fetchState.isWriting) return;
+    if (!this.session.takesNotices || this.fetched.bytes > MAX_AHEAD_BYTES || !fetchState.isWriting) return;
     if (log?.damage !== null || log.logEndOffset < log.appendEndOffset || !isr.includes(this.manager.nodeId)) return;
     fetchState.isAhead = true;
     this.stopWriting(fetchState);
@@ -280,12 +280,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
         this.wakeAt(this.sentMs + LONG_POLL_MS, now);
         return;
       }
-      // The leader handles the requests of a connection in order, so fetching the new partitions
-      // immediately needs another connection.
-      this.hasUnfetchedPartition = false;
-      this.isInterrupting = true;
-      this.link.close();
-      this.isInterrupting = false;
+      this.interrupt();
       return;
     }
     if (this.failures > 0 && this.timer !== null) return;
@@ -298,6 +293,19 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       return;
     }
     this.send(now);
+  }
+
+  /** Ends the fetch that waits at the leader, so that the next one can include new partitions. */
+  private interrupt(): void {
+    this.hasUnfetchedPartition = false;
+    if (this.session.takesNotices) {
+      this.notices.endWait();
+      return;
+    }
+    // Apache Kafka handles a connection's requests in order. A new connection costs a new session with all partitions.
+    this.isInterrupting = true;
+    this.link.close();
+    this.isInterrupting = false;
   }
 
   private wakeAt(dueMs: number, nowMs: number): void {

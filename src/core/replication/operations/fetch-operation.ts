@@ -194,6 +194,12 @@ export abstract class FetchOperation implements TimerTask, FollowerFetch, Memory
     this.timer = ports.timers.schedule(Math.max(1, this.deadlineMs - nowMs), this);
   }
 
+  /** Completes the fetch with what it has, or as soon as its current read has ended. */
+  completeNow(): void {
+    this.isOverdue = true;
+    this.completeWithin(0);
+  }
+
   onTimer(): void {
     this.timer = null;
     this.isOverdue = true;

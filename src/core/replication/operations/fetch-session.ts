@@ -97,8 +97,12 @@ export class FetchSession {
     }
   }
 
-  /** Takes a follower's word that more of the records which it has fetched ahead are durable. */
+  /**
+   * Takes a follower's word that more of the records which it has fetched ahead are durable. A notice without
+   * partitions ends the current fetch instead.
+   */
   onNotice({ topics, replicaState }: FetchRequest): void {
+    if (topics.length === 0) this.watched.operation?.completeNow();
     for (const { topicId, partitions } of topics) {
       for (const { partition, durableOffset } of partitions)
         this.topics.get(topicId)?.get(partition)?.onDurable(durableOffset, replicaState);

@@ -11,17 +11,22 @@ interface NoticedPart {
   readonly sent: SessionEntry;
 }
 
+interface DurablePart {
+  readonly partition: number;
+  readonly durableOffset: number;
+}
+
 /**
- * Tells a leader how far the records that were fetched ahead are durable, without waiting for the end of the current
- * fetch. The next fetch repeats that, so a notice may be lost.
+ * Tells a leader what cannot wait for the end of the current fetch: how far the records that were fetched ahead are
+ * durable, or that the follower wants to fetch again. The next fetch repeats the offsets, so a notice may be lost.
  */
-export class DurableNotices implements TurnTask {
+export class FetchNotices implements TurnTask {
   private readonly manager: ReplicaContext & { readonly fetchVersion: number };
   private readonly link: PeerLink;
   private readonly session: FollowerSession;
   private readonly changed = new Set<NoticedPart>();
 
-  constructor(manager: DurableNotices["manager"], link: PeerLink, session: FollowerSession) {
+  constructor(manager: FetchNotices["manager"], link: PeerLink, session: FollowerSession) {
     this.manager = manager;
     this.link = link;
     this.session = session;
@@ -32,9 +37,13 @@ export class DurableNotices implements TurnTask {
     this.changed.add(part);
   }
 
+  /** Asks the leader to respond to the waiting fetch now. */
+  endWait(): void {
+    this.send([]);
+  }
+
   onTurnEnd(): void {
-    const { manager, session } = this;
-    const topics = new Map<string, { partition: number; durableOffset: number }[]>();
+    const topics = new Map<string, DurablePart[]>();
     for (const part of this.changed) {
       if (!hasNews(part)) continue;
       const { topicId, index, localEndOffset } = part.partition;
@@ -43,11 +52,16 @@ export class DurableNotices implements TurnTask {
       topics.set(topicId, partitions);
     }
     this.changed.clear();
-    if (topics.size === 0 || !session.allowsFetchingAhead) return;
+    if (topics.size === 0 || !this.session.takesNotices) return;
+    this.send([...topics].map(([topicId, partitions]) => ({ topicId, partitions })));
+  }
+
+  private send(topics: { topicId: string; partitions: DurablePart[] }[]): void {
+    const { manager, session } = this;
     this.link.notify(Apis.Fetch, manager.fetchVersion, {
       replicaState: { replicaId: manager.nodeId, replicaEpoch: manager.options.controller.brokerEpoch },
       sessionId: session.id,
-      topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
+      topics,
     });
   }
 }
