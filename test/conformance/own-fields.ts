@@ -242,6 +242,7 @@ export const EXTENSIONS: readonly Extension[] = [
     purpose: "the tombstones and markers that may go",
     decision: 93,
   },
+  { message: "Fetch", fields: ["Response.producersFrom"], purpose: "the producers that a follower must remember" },
   { message: "Fetch", fields: ["Response.kept"], purpose: "removed records that a follower must keep", decision: 70 },
   { message: "Fetch", fields: ["Request.voterView"], purpose: VOTER_VIEW, page: "elections.md#a-voters-vote" },
   { message: "Fetch", fields: ["Request.voterReport"], purpose: "a voter's clock and configs", decision: 51 },

@@ -67,6 +67,8 @@ export interface StorageConfig {
   readonly cleaner: CleanerConfig;
   /** Value of `holdfast.disk.reserve.bytes`. */
   readonly diskReserveBytes: number;
+  /** Number of producers that a start brings back from the records of all logs before it drops the expired ones. */
+  readonly maxReplayedProducers: number;
   /** Value of `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: number;
   /** `cordoned.log.dirs`: directories that get new logs only if no other directory is available. */
@@ -118,6 +120,7 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
     keyBytes: 134217728,
   },
   diskReserveBytes: -1,
+  maxReplayedProducers: 20000,
   producerIdExpirationMs: 86400000,
   cordonedDirectories: [],
   decompressedBatchBytes: MAX_DECOMPRESSED_BYTES,

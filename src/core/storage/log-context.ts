@@ -54,6 +54,8 @@ export class LogContext {
    * the metadata. Its file and the records that it replays may be outdated, so nothing is discarded by their values.
    */
   hasCurrentConfig = true;
+  /** Number of producers that loading the logs has brought back from their records. */
+  replayedProducers = 0;
   /** Feed for events about validated client batches and compactions; null if there is none. */
   events: EventFeed | null = null;
   readonly repairStats = new RepairStats();

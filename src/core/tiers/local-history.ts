@@ -52,7 +52,7 @@ export function* producersAt(log: Log, end: number): Task<ProducerState> {
         if (lastOffset(batches, at) >= from && producerId(batches, at) >= 0)
           state.update(batches, at, log.context.cursor);
     }
-    state.trimExpired(log.context);
+    state.trimExpired(log.context, log.producers.rememberedFrom);
     release(read);
     from = read.bytes === 0 ? end : read.nextOffset;
   }

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { listUndoable } from "../../../src/admin/undo.ts";
 import { Apis } from "../../../src/core/protocol/apis.ts";
 import type { SharePartition } from "../../../src/core/shares/share-partition.ts";
+import { DEFAULT_STORAGE_CONFIG } from "../../../src/core/storage/log-config.ts";
 import { batchOf } from "../../../src/core/storage/testing/batches.ts";
 import { chooseGroups, chooseSharePartitions } from "../../../src/runtime/metrics/group-choice.ts";
 import { START_WALL_MS } from "../../../src/sim/kernel/simulation.ts";
@@ -11,7 +12,12 @@ import { NOT_DURABLE } from "../story/options.ts";
 import { ALL_BROKERS } from "../story/topics.ts";
 
 const SMALL = { "holdfast.memory.limit.bytes": String(256 << 20), "offsets.topic.replication.factor": "1" };
+const OFTEN = { "producer.id.expiration.check.interval.ms": "1000" };
 const JOBS = 600;
+
+function limitReplayedProducers(t: TestContext): void {
+  t.mock.property(DEFAULT_STORAGE_CONFIG, "maxReplayedProducers", JOBS / 2);
+}
 
 /** Sends a producer's first batch, and returns its offset. Only producer 0 has a timestamp of today. */
 function send(cluster: StoryCluster, producerId: number): number {
@@ -24,17 +30,39 @@ function producersOn(cluster: StoryCluster, id: number): number {
   return topics[0].partitions[0].activeProducers.length;
 }
 
-test("a replica that catches up drops expired producers, but recognizes the retries of live ones", () => {
-  const cluster = new StoryCluster().open([1, 2, 3]);
+/** Runs jobs until the brokers have forgotten them, and then a backfill with as many producers. Returns its first. */
+function backfillAfterOldJobs(cluster: StoryCluster): number {
+  for (let id = 1; id <= JOBS; id++) send(cluster, id);
+  cluster.skipTime(25 * 3_600_000);
+  cluster.run(3000);
+  for (let id = JOBS + 1; id <= 2 * JOBS; id++) send(cluster, id);
+  return JOBS + 1;
+}
+
+test("a replica that catches up drops expired producers, but recognizes all retries of a backfill", () => {
+  const cluster = new StoryCluster({ properties: OFTEN }).open([1, 2, 3]);
   cluster.shutdown(2);
-  for (let id = 0; id <= JOBS; id++) send(cluster, id);
+  const first = backfillAfterOldJobs(cluster);
   cluster.start(2);
   cluster.untilInSync();
   cluster.shutdown(1);
-  cluster.run(1000);
-  assert.equal(cluster.partition().leader, 2);
-  assert.ok(producersOn(cluster, 2) < JOBS / 2);
-  assert.deepEqual([send(cluster, 0), send(cluster, JOBS)], [0, JOBS]);
+  cluster.untilLeader(2);
+  assert.ok(producersOn(cluster, 2) < 1.5 * JOBS);
+  assert.deepEqual([send(cluster, first), send(cluster, 2 * JOBS)], [JOBS, 2 * JOBS - 1]);
+});
+
+test("a replica that has truncated its log recognizes all retries of a backfill", () => {
+  const cluster = new StoryCluster({ properties: OFTEN }).open([1, 2, 3]);
+  const first = backfillAfterOldJobs(cluster);
+  const heal = cluster.isolate(1);
+  cluster.write("diverging", { acks: 1, producerId: 5000, producerEpoch: 0, baseSequence: 0 });
+  cluster.until(() => cluster.leads(2), 5000, "broker 2 leads");
+  heal();
+  cluster.untilLeader(2);
+  cluster.untilInSync();
+  cluster.shutdown(2);
+  cluster.untilLeader(1);
+  assert.equal(send(cluster, first), JOBS);
 });
 
 test("an in-sync replica recognizes the retries of all producers with old timestamps", () => {
@@ -45,7 +73,18 @@ test("an in-sync replica recognizes the retries of all producers with old timest
   assert.equal(send(cluster, 1), 1);
 });
 
-test("a recovery after a crash drops expired producers", () => {
+test("a recovery after a crash recognizes all retries of a backfill", () => {
+  const cluster = new StoryCluster({ nodes: 1 }).open();
+  for (let id = 0; id <= JOBS; id++) send(cluster, id);
+  cluster.kill(1);
+  cluster.start(1);
+  cluster.untilReady();
+  cluster.run(500);
+  assert.deepEqual([send(cluster, 0), send(cluster, 1), send(cluster, JOBS)], [0, 1, JOBS]);
+});
+
+test("a recovery that brings back too many producers drops the expired ones", (t) => {
+  limitReplayedProducers(t);
   const cluster = new StoryCluster({ nodes: 1 }).open();
   for (let id = 0; id <= JOBS; id++) send(cluster, id);
   cluster.kill(1);
@@ -56,7 +95,8 @@ test("a recovery after a crash drops expired producers", () => {
   assert.deepEqual([send(cluster, 0), send(cluster, JOBS)], [0, JOBS]);
 });
 
-test("a recovery with a clock that is days ahead keeps all producers", () => {
+test("a recovery with a clock that is days ahead keeps all producers", (t) => {
+  limitReplayedProducers(t);
   const cluster = new StoryCluster({
     nodes: 1,
     properties: { "producer.id.expiration.ms": String(4 * 86_400_000) },

@@ -29,6 +29,7 @@
  * a follower that compaction may have removed tombstones or transaction markers above its fetch offset.
  * With `cleaning` and `compaction`, the replicas agree on which of these may go (tombstone-agreement.ts).
  * With `kept`, a leader names the removed records that the follower must keep for `holdfast undo`.
+ * With `producersFrom`, a leader of many producers names the offset from which it remembers them all.
  * A leader with `allowsFetchingAhead` lets the follower of that session fetch before its records are synced. The
  * follower then says in `durableOffset` how far they are, also in notices (decision 109).
  * With `wantsEmptyBatches`, a backup gets the batches without records that consumers are spared.
@@ -155,6 +156,7 @@ export const FetchResponse = message("FetchResponse", "4-18", "12+", () => ({
         releasedBelow: int64("12+"),
         expiredBelow: int64("12+"),
       }),
+      producersFrom: int64("12+", { default: INT64_MAX, tag: 10_003 }),
     }),
   }),
   nodeEndpoints: array("16+", { tag: 0 }).of({

@@ -183,11 +183,11 @@ export class FetchedPartitions {
       this.bytes += data.records.length;
       const before = log.appendEndOffset;
       this.received.push({ log, reads: log.tail.reads });
-      const { records } = data;
+      const { records, producersFrom } = data;
       const error =
         log.config.compact || data.compaction !== null || data.mayLackTombstones
-          ? appendCompacted(log, data, () => appendFetchedRecords(partition, log, records))
-          : appendFetchedRecords(partition, log, records);
+          ? appendCompacted(log, data, () => appendFetchedRecords(partition, log, records, producersFrom))
+          : appendFetchedRecords(partition, log, records, producersFrom);
       if (error !== ErrorCode.NONE) {
         this.pause(fetchState, error);
         return;

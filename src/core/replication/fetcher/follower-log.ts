@@ -39,8 +39,16 @@ export function truncateDamage(partition: Partition, log: Log): boolean {
   return true;
 }
 
-/** Appends the records that the leader sent for `nextFetchOffset`. Returns an ErrorCode. */
-export function appendFetchedRecords(partition: Partition, log: Log, records: Uint8Array): number {
+/**
+ * Appends the records that the leader sent for `nextFetchOffset`. Returns an ErrorCode. `producersFrom` is the offset
+ * from which the leader remembers all producers.
+ */
+export function appendFetchedRecords(
+  partition: Partition,
+  log: Log,
+  records: Uint8Array,
+  producersFrom?: number,
+): number {
   assert(!partition.isLeader, "a leader must not append another replica's records");
   const isHistory = partition.isRestoring || !partition.isr.includes(partition.manager.nodeId);
   let result = log.appendAsFollower(records, partition.leaderEpoch, isHistory);
@@ -52,7 +60,7 @@ export function appendFetchedRecords(partition: Partition, log: Log, records: Ui
     result = log.appendAsFollower(records, partition.leaderEpoch, isHistory);
     if (result.error === ErrorCode.NONE && start <= log.appendEndOffset) log.advanceStart(start, "leader-start");
   }
-  if (isHistory) log.producers.trimExpired(log.context);
+  if (isHistory) log.producers.trimExpired(log.context, producersFrom);
   return result.error;
 }
 

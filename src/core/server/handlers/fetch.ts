@@ -12,6 +12,7 @@ import type { FetchPart } from "../../replication/operations/fetch-part.ts";
 import type { FetchContext, FetchSession } from "../../replication/operations/fetch-session.ts";
 import { API_RULES } from "../../security/authorizer-rules.ts";
 import type { Loan } from "../../storage/files/slabs.ts";
+import { KEPT_EXPIRED } from "../../storage/producers/producer-state.ts";
 import { authorize } from "../front/access.ts";
 import { handler } from "../front/handler.ts";
 import type { ClientConnection, ConnectionObserver, Request } from "../front/request.ts";
@@ -244,6 +245,8 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       response.mayLackTombstones = part.fetchOffset < part.compaction.forgottenBelow;
     }
     if (part.kept !== null) response.kept = part.kept;
+    const producers = this.isFromFollower && part.bytes > 0 ? part.partition?.log?.producers : undefined;
+    if (producers !== undefined && producers.size > KEPT_EXPIRED) response.producersFrom = producers.rememberedFrom;
     if (part.leaderEpoch >= 0) {
       response.currentLeader = { leaderId: part.leaderId, leaderEpoch: part.leaderEpoch };
       if (part.leaderId >= 0) leaders.add(part.leaderId);

@@ -18,6 +18,7 @@ import type { LoadCompletion, LogManager } from "../log-manager.ts";
 import type { ProducerState } from "../producers/producer-state.ts";
 import { setAsideJournaled } from "./cut-records.ts";
 import { LogLoader } from "./log-loader.ts";
+import { trimLoaded } from "./log-replay.ts";
 
 /** Interval at which a load checks whether the config that it waits for has arrived, in ms. */
 const CONFIG_CHECK_MS = 20;
@@ -140,12 +141,10 @@ export class LoadTask implements TimerTask, DiskCompletion {
     const stepMs = smallSizes?.loadStepMs;
     const until = clock.monotonicMs() + (stepMs === undefined ? this.context.config.loadSliceMs : 0);
     do {
-      // Producers cannot expire before the config is current, and a long history of them might not fit into memory.
-      if (this.producers?.needsTrim === true && !this.context.hasCurrentConfig) {
+      if (this.producers !== null && !trimLoaded(this.producers, this.context)) {
         this.context.ports.timers.schedule(CONFIG_CHECK_MS, this);
         return;
       }
-      this.producers?.trimExpired(this.context, true);
       if (!this.step()) {
         for (const directory of this.manager.openDirectories)
           if (directory.online) this.guard(directory, () => this.setAsideWithoutLog(directory));

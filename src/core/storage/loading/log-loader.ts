@@ -25,7 +25,7 @@ import type { Segment } from "../segment.ts";
 import { FLAW_RULES, flawOf, type LoadPosition, mayHaveGap } from "./batch-checks.ts";
 import { setAsideCut, setAsideJournaled } from "./cut-records.ts";
 import { type LoadOptions, LoadPlan } from "./load-plan.ts";
-import { rebuildProducers, requireReplayAfterHoles } from "./log-replay.ts";
+import { rebuildProducers, requireReplayAfterHoles, trimLoaded } from "./log-replay.ts";
 import { readHeader } from "./stored-segments.ts";
 import { rewriteFrom } from "./unsynced-records.ts";
 
@@ -178,8 +178,10 @@ export class LogLoader implements LoadPosition {
       producers.endOffset = lastOffset(bytes, at) + 1;
       return;
     }
+    const { size } = producers;
     const completed = producers.update(bytes, at, this.context.cursor);
-    producers.trimExpired(this.context, true);
+    this.context.replayedProducers += producers.size - size;
+    trimLoaded(producers, this.context);
     if (segment !== null && completed?.isAborted) {
       segment.transactionIndex.append(
         completed.producerId,

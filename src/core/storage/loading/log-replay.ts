@@ -1,6 +1,7 @@
 import { batchBytes, computeCrc, crc, lastOffset, producerId } from "../../protocol/records/batch.ts";
 import { BatchPlacement } from "../batch-placement.ts";
 import type { Log } from "../log.ts";
+import type { LogContext } from "../log-context.ts";
 import type { LogDamage } from "../log-listener.ts";
 import { SegmentScan } from "../log-scan.ts";
 import { ProducerState } from "../producers/producer-state.ts";
@@ -13,6 +14,7 @@ import type { Segment } from "../segment.ts";
 export function rebuildProducers(log: Log): void {
   const end = log.appendEndOffset;
   const { producers, snapshots, context } = log;
+  const { rememberedFrom } = producers;
   snapshots.removeAbove(end);
   snapshots.load(producers, end, log.localLogStartOffset);
   const from = producers.endOffset;
@@ -25,13 +27,23 @@ export function rebuildProducers(log: Log): void {
       from > segment.baseOffset ? segment.offsetIndex.positionFor(from) : 0,
       (bytes, at) => {
         if (lastOffset(bytes, at) >= from && producerId(bytes, at) >= 0) producers.update(bytes, at, context.cursor);
-        producers.trimExpired(context);
+        producers.trimExpired(context, rememberedFrom);
       },
     );
     if (!isIntact) requireReplay(log, i);
   }
   producers.endOffset = end;
   producers.onHighWatermark(log.highWatermark);
+}
+
+/**
+ * Limits the producers of a log that is being loaded. A replay from a recent snapshot brings back few, and keeps them
+ * all. A long history might not fit into memory. Returns false if the load must wait for the config that expires them.
+ */
+export function trimLoaded(producers: ProducerState, context: LogContext): boolean {
+  const hasRoom = context.replayedProducers <= context.config.maxReplayedProducers;
+  producers.trimExpired(context, hasRoom ? 0 : Number.POSITIVE_INFINITY, true);
+  return hasRoom || !producers.needsTrim;
 }
 
 /** Records that the state from the segment at `index` on lacks batches that could not be read. */

@@ -20,8 +20,8 @@ import { type BatchGuard, VerificationGuard } from "./verification-guard.ts";
 
 /** Number of batches that are remembered for each producer, to distinguish a retry from a gap. */
 const WINDOW = 5;
-/** Number of expired producers that a replay keeps. The latest may be running, and merely use old timestamps. */
-const KEPT_EXPIRED = 100;
+/** Number of expired producers that any replay keeps. The latest may be running, and merely use old timestamps. */
+export const KEPT_EXPIRED = 100;
 
 /** One batch that a producer appended. */
 export interface ProducedBatch {
@@ -142,6 +142,8 @@ export class ProducerState {
   message: string | null = null;
   /** End of the records that `holdfast undo` has copied from another topic; 0 if it has not. */
   restoredEndOffset = 0;
+  /** Offset from which no producer has been forgotten. A copy or a replay of the log must keep these too. */
+  rememberedFrom = 0;
   private readonly entries = new Map<number, ProducerEntry>();
   /**
    * Verification guards by producer id. Unlike the rest of the state, guards cannot be rebuilt from
@@ -408,6 +410,7 @@ export class ProducerState {
     this.ongoing = [];
     this.unreplicated = [];
     this.snapshotOffset = offset;
+    this.rememberedFrom = offset;
     this.endOffset = offset;
   }
 
@@ -419,7 +422,7 @@ export class ProducerState {
     for (const entry of this.entries.values()) {
       // Some clients retry for ever, so a batch of unknown age counts as appended when this replica got it.
       entry.appendedMs = Math.min(entry.appendedMs < 0 ? this.replayedMs : entry.appendedMs, nowMs);
-      if (isExpired(entry, clock, expirationMs)) this.entries.delete(entry.producerId);
+      if (isExpired(entry, clock, expirationMs)) this.forget(entry);
     }
     for (const { producerId: id, createdMs } of this.guards.values()) {
       if (nowMs - createdMs >= expirationMs) this.guards.delete(id);
@@ -433,9 +436,12 @@ export class ProducerState {
 
   /**
    * Removes most expired producers. Called while a log's history is copied or replayed, which brings back every
-   * producer that it ever had, long before the next periodic check. The others stay, in case they retry.
+   * producer that it ever had, long before the next periodic check. A backfill's producers only look expired, and may
+   * retry, so those with a batch from offset `keptFrom` on stay, and in any case the latest.
    */
-  trimExpired({ ports: { clock }, config, hasCurrentConfig, isClockTrusted }: ExpiryContext, isLoading = false): void {
+  trimExpired(context: ExpiryContext, keptFrom: number = Number.POSITIVE_INFINITY, isLoading = false): void {
+    const { ports, config, hasCurrentConfig, isClockTrusted } = context;
+    const { clock } = ports;
     this.replayedMs = clock.wallMs();
     if (!this.needsTrim || !hasCurrentConfig) return;
     const all = [...this.producers()];
@@ -447,13 +453,19 @@ export class ProducerState {
     const { producerIdExpirationMs: expirationMs } = config;
     const isConfirmed = ({ lastTimestamp, appendedMs }: ProducerEntry): boolean =>
       confirmedMs - Math.max(lastTimestamp, appendedMs) >= expirationMs;
-    this.removeAllButLatest(all.filter((entry) => isExpired(entry, clock, expirationMs) && isConfirmed(entry)));
+    const older = all.filter(({ lastOffset }) => lastOffset < keptFrom);
+    this.removeAllButLatest(older.filter((entry) => isExpired(entry, clock, expirationMs) && isConfirmed(entry)));
     this.trimSize = 1.25 * this.size + KEPT_EXPIRED;
   }
 
   private removeAllButLatest(expired: ProducerEntry[]): void {
     expired.sort((a, b) => b.lastOffset - a.lastOffset);
-    for (const entry of expired.slice(KEPT_EXPIRED)) this.entries.delete(entry.producerId);
+    for (const entry of expired.slice(KEPT_EXPIRED)) this.forget(entry);
+  }
+
+  private forget({ producerId: id, lastOffset }: ProducerEntry): void {
+    this.entries.delete(id);
+    this.rememberedFrom = Math.max(this.rememberedFrom, lastOffset + 1);
   }
 
   /** Removes a producer unless it has an open transaction. Its next batch may have any sequence number. */
@@ -461,18 +473,19 @@ export class ProducerState {
     if (this.entries.get(id)?.transactionFirstOffset === -1) this.entries.delete(id);
   }
 
-  /** Replaces the state with the entries of a snapshot, without most of the expired ones. */
+  /** Replaces the state with the entries of a snapshot, without most of those that are known to have expired. */
   restore(entries: readonly ProducerEntry[], offset: number, clock: WallClock, expirationMs: number): void {
     this.clear(offset);
     this.replayedMs = clock.wallMs();
     for (const entry of entries) {
       this.entries.set(entry.producerId, entry);
+      if (entry.lastOffset >= 0) this.rememberedFrom = Math.min(this.rememberedFrom, entry.lastOffset);
       if (entry.transactionFirstOffset >= 0) {
         this.ongoing.push({ producerId: entry.producerId, firstOffset: entry.transactionFirstOffset, lastOffset: -1 });
       }
     }
     this.ongoing.sort((a, b) => a.firstOffset - b.firstOffset);
-    this.removeAllButLatest(entries.filter((entry) => isExpired(entry, clock, expirationMs)));
+    this.removeAllButLatest(entries.filter((entry) => entry.appendedMs >= 0 && isExpired(entry, clock, expirationMs)));
   }
 }
 
