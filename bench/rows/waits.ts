@@ -2,6 +2,7 @@ import { COMMANDS, compareCommands } from "../waits/commands.ts";
 import { compareCopies } from "../waits/copies.ts";
 import { compareResends, POLICIES } from "../waits/dead-letters.ts";
 import { compareHandshakes } from "../waits/handshakes.ts";
+import { compareNewTopics, NEW_TOPIC } from "../waits/new-topics.ts";
 import { compareSchemas, FORMATS } from "../waits/schemas.ts";
 import { compareBindings, LANGUAGES } from "../waits/wait-for.ts";
 import type { Comparisons } from "../waits/workbench.ts";
@@ -55,5 +56,6 @@ export const WAITS: Rows = {
   resends: comparedRow(RESENDS, [2000, 20_000], 8, compareResends),
   copies: comparedRow(["backup create", "backup restore", "undo restore"], [40_000, 400_000], 4, compareCopies),
   "wait-for": comparedRow(BINDING_TASKS, [10_000, 100_000], 2, compareBindings),
+  "new-topics": comparedRow([NEW_TOPIC], [6000], 2, compareNewTopics),
   handshakes: comparedRow(["a TLS handshake"], [200, 2000], 1.5, compareHandshakes),
 };

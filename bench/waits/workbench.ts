@@ -28,10 +28,19 @@ export class Workbench {
     this.cluster = cluster;
   }
 
-  /** Runs `work` beside `holdfast up` with these options. The broker's data is in the subfolder `data`. */
-  static async run<R>(options: readonly string[], work: (bench: Workbench) => Promise<R>): Promise<R> {
+  /** Runs `work` beside `holdfast up` with these options. The brokers' data is in the subfolder `data`. */
+  static async run<R>(options: readonly string[], work: (bench: Workbench) => Promise<R>, brokers = 1): Promise<R> {
     await using folder = await mkdtempDisposable(join(tmpdir(), "holdfast-bench-"));
-    const up = ["up", "-n", "1", "--any-port", "--no-console", "--json", "--data-dir", join(folder.path, "data")];
+    const up = [
+      "up",
+      "-n",
+      `${brokers}`,
+      "--any-port",
+      "--no-console",
+      "--json",
+      "--data-dir",
+      join(folder.path, "data"),
+    ];
     const { child, lines, ended } = startMain([...up, ...options]);
     try {
       return await work(new Workbench(folder.path, JSON.parse((await lines(1))[0])));
