@@ -5,6 +5,10 @@ const MAX_BLOCK_BYTES = 64 * 1024;
 const MAX_VARINT_BYTES = 10;
 /** Length from which a call to Node's UTF-8 encoder is faster than copying ASCII in a loop. */
 const NATIVE_TEXT_CHARS = 32;
+/** Length from which making a view of some bytes to copy them is faster than a loop. */
+const NATIVE_COPY_BYTES = 128;
+
+export type LengthForm = "varint" | "zigzag";
 
 /**
  * Writes one value after another into shared blocks of memory, so that neither a field nor a value
@@ -39,6 +43,12 @@ export class ByteWriter {
     this.at = this.start + length;
   }
 
+  /** Returns whether all but the first `length` bytes of the current value are 0. */
+  hasOnlyZerosAfter(length: number): boolean {
+    for (let at = this.start + length; at < this.at; at++) if (this.block[at] !== 0) return false;
+    return true;
+  }
+
   byte(value: number): void {
     this.reserve(1);
     this.block[this.at++] = value;
@@ -48,6 +58,20 @@ export class ByteWriter {
     this.reserve(value.length);
     this.block.set(value, this.at);
     this.at += value.length;
+  }
+
+  /** Like `bytes`, for the `length` bytes of `source` that begin at `from`. */
+  part(source: DataView, from: number, length: number): void {
+    this.reserve(length);
+    const { view, at } = this;
+    this.at += length;
+    if (length >= NATIVE_COPY_BYTES)
+      this.block.set(new Uint8Array(source.buffer, source.byteOffset + from, length), at);
+    else {
+      let done = 0;
+      for (; done + 4 <= length; done += 4) view.setInt32(at + done, source.getInt32(from + done, true), true);
+      for (; done < length; done++) view.setUint8(at + done, source.getUint8(from + done));
+    }
   }
 
   /** Writes a safe integer or a bigint with seven bits per byte. A negative value takes all 64 bits. */
@@ -125,7 +149,7 @@ export class ByteWriter {
   }
 
   /** Fills in the number of bytes since `beginSized`, as a `varint` or a `zigzag`. */
-  endSized(position: number, form: "varint" | "zigzag"): void {
+  endSized(position: number, form: LengthForm): void {
     const size = (this.length - position) * (form === "zigzag" ? 2 : 1);
     if (size >= 0x80) {
       const extra = Math.floor((31 - Math.clz32(size)) / 7);

@@ -20,3 +20,9 @@ export function skipCharacters(bytes: Uint8Array, view: DataView, from: number):
 export function withoutByteOrderMark(bytes: Uint8Array): Uint8Array {
   return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
 }
+
+/** Returns JSON in UTF-8. Half of a surrogate pair becomes an escape, because UTF-8 cannot represent it. */
+export function toJsonBytes(text: string): Uint8Array {
+  const escaped = (found: string): string => (found.length === 1 ? JSON.stringify(found).slice(1, -1) : found);
+  return Buffer.from(text.isWellFormed() ? text : text.replace(/\\.|\p{Surrogate}/gu, escaped));
+}

@@ -2,6 +2,9 @@
 
 export const QUOTE = 34;
 export const COMMA = 44;
+export const MINUS = 45;
+export const POINT = 46;
+export const ZERO = 48;
 export const COLON = 58;
 export const ARRAY = 91;
 export const BACKSLASH = 92;

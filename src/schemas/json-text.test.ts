@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../core/base/random.ts";
-import { findRepeatedName, indentedLines, indentJson, parseMembers, quoteLongNumbers } from "./json-text.ts";
+import { indentedLines, indentJson, parseMembers, quoteLongNumbers } from "./json-text.ts";
 
 test("indenting a value preserves its digits, key order and escapes", () => {
   const stored =
@@ -90,9 +90,4 @@ test("each line of indented JSON knows its parts and the line that closes it", (
       ["", "}", "bracket", null],
     ],
   );
-});
-
-test("a name counts as repeated only within one object, however it is escaped", () => {
-  assert.equal(findRepeatedName('{"a":{"a":"a:"},"b":[{"c":1},{"c":2}],"c":"{"}'), null);
-  assert.equal(findRepeatedName('{"a":[{"id":1,"x":{},"\\u0069d":2}]}'), "id");
 });

@@ -145,21 +145,9 @@ function parseName(json: string): string {
   return json.includes("\\") ? (JSON.parse(json) as string) : json.slice(1, -1);
 }
 
-/** Returns the first name that occurs twice in one object of valid JSON; null if there is none. */
-export function findRepeatedName(text: string): string | null {
-  const objects: Set<string>[] = [];
-  let previous = "";
-  for (const token of tokenize(text)) {
-    if (token === "{") objects.push(new Set());
-    else if (token === "}") objects.pop();
-    else if (token === ":") {
-      const [names, name] = [objects[objects.length - 1], JSON.parse(previous) as string];
-      if (names.has(name)) return name;
-      names.add(name);
-    }
-    previous = token;
-  }
-  return null;
+export function describePosition(text: string, at: number): string {
+  const before = text.slice(0, at);
+  return `line ${before.split("\n").length}, column ${at - before.lastIndexOf("\n")}`;
 }
 
 function isSpaceCode(code: number): boolean {

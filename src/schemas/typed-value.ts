@@ -47,7 +47,8 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-// The functions that parse a value return undefined if it has another form.
+// The functions that parse a value return undefined if it has another form. A JavaScript number must have at most 15
+// digits, like those of `JsonIndex.numeric`.
 
 /** Parses a string like "0x00ff". */
 export function parseBytes(value: unknown): Buffer | undefined {
@@ -78,7 +79,7 @@ export function parseScaled(value: unknown, scale: number): bigint | undefined {
 
 /** Parses an integer of `bits` bits. The result is a bigint only if it is not a safe integer. */
 export function parseInteger(value: unknown, bits: 32 | 64, isSigned: boolean): number | bigint | undefined {
-  const short = shortDecimal(numberText(value));
+  const short = typeof value === "number" ? value : shortDecimal(numberText(value));
   if (short !== undefined) {
     if (!Number.isInteger(short)) return undefined;
     const fits = bits === 64 ? isSigned || short >= 0 : short === (isSigned ? short | 0 : short >>> 0);
@@ -93,6 +94,7 @@ export function parseInteger(value: unknown, bits: 32 | 64, isSigned: boolean): 
 
 /** Parses a number within the range of its type. JSON has neither NaN nor Infinity, so these are strings. */
 export function parseFloatValue(value: unknown, type: "float" | "double"): number | undefined {
+  if (typeof value === "number") return value;
   const text = numberText(value);
   const short = shortDecimal(text);
   if (short !== undefined) return short;

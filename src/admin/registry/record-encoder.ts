@@ -113,7 +113,7 @@ function encodePart(
   try {
     const input = json instanceof JsonInput ? json : inputOf(json);
     const encoded = encode(input);
-    const repeated = input.repeatedName();
+    const repeated = input.repeatedName;
     if (repeated !== null)
       throw new EncodingError(`The field ${JSON.stringify(repeated)} repeats, so a value would be lost.`);
     return encoded;

@@ -10,7 +10,7 @@ import { isPlainObject } from "../../embedded/options.ts";
 import { findRepeatedName } from "../../embedded/seed/repeated-names.ts";
 import { placeText } from "../../embedded/seed/seed-places.ts";
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
-import { parseJsonTree } from "../../schemas/json-tree.ts";
+import { parseJsonTree } from "../../schemas/json-index.ts";
 
 export const OPTIONS_FILE = "holdfast-chaos.json";
 

@@ -1,7 +1,7 @@
 import { ExitCode, Failure, messageOf } from "../../runtime/failure.ts";
 import { ARRAY } from "../../schemas/json-codes.ts";
+import { parseJsonTree } from "../../schemas/json-index.ts";
 import { compactJson, isJson } from "../../schemas/json-text.ts";
-import { parseJsonTree } from "../../schemas/json-tree.ts";
 import type { Outline } from "../../schemas/outline.ts";
 import { type JsonValue, jsonValuesOf } from "./json-values.ts";
 

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Task } from "../../core/base/tasks.ts";
-import { parseJsonTree, printJson, withSortedKeys } from "../../schemas/json-tree.ts";
+import { parseJsonTree } from "../../schemas/json-index.ts";
+import { printJson, withSortedKeys } from "../../schemas/json-tree.ts";
 import { SchemaError } from "../../schemas/limits.ts";
 import type { Search } from "../../schemas/protobuf/proto-lookup.ts";
 import { formatOf } from "../formats.ts";

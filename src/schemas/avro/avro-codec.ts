@@ -16,7 +16,7 @@ export function avroCodec(text: string, references: readonly Reference[]): Forma
   const hasLogicalTypes = [{ text }, ...references].some((each) => each.text.includes("logicalType"));
   return {
     decode: (bytes) => ({ name: root.name, value: decodeAvro(root, bytes) }),
-    write: (input, out) => encodeAvro(root, input.tree(), out),
+    write: (input, out) => encodeAvro(root, input.index(), out),
     validate: (bytes) => validateAvro(root, bytes),
     isQuick: (size) => size <= QUICK_BYTES,
     logicalValues: hasLogicalTypes ? (bytes) => logicalValues(root, decodeAvro(root, bytes)) : undefined,

@@ -1,4 +1,5 @@
 import type { Json } from "../json-tree.ts";
+import { NameTable } from "../name-table.ts";
 import { interned, MAX_SCALE } from "../shown-value.ts";
 import { parseScaled } from "../typed-value.ts";
 import { type LogicalType, logicalTypeOf } from "./avro-logical-types.ts";
@@ -37,8 +38,12 @@ export class AvroLayout {
   readonly symbols: readonly string[];
   readonly symbolIndexes: ReadonlyMap<unknown, number> | null;
   readonly isNullable: boolean;
+  readonly isNumeric: boolean;
+  /** Whether the type takes all strings that UTF-8 can represent, and nothing else. */
+  readonly isText: boolean;
   private knownInner: readonly AvroLayout[] | null = null;
   private knownFields: readonly FieldLayout[] | null = null;
+  private knownNames: NameTable | null = null;
 
   constructor(type: AvroType) {
     this.type = type;
@@ -50,6 +55,8 @@ export class AvroLayout {
     this.symbols = type.kind === "enum" ? type.symbols : [];
     this.symbolIndexes = type.kind === "enum" ? new Map(type.symbols.map((each, at) => [each, at])) : null;
     this.isNullable = (type.kind === "union" ? type.branches : [type]).some(({ kind }) => kind === "null");
+    this.isNumeric = ["int", "long", "float", "double"].includes(type.kind);
+    this.isText = type.kind === "string" && this.logical === undefined;
   }
 
   /** Layout of the items of an array, or of the values of a map. */
@@ -71,6 +78,11 @@ export class AvroLayout {
       default: field.default,
     }));
     return this.knownFields;
+  }
+
+  get fieldNames(): NameTable {
+    this.knownNames ??= new NameTable(this.fields.map(({ name }) => name));
+    return this.knownNames;
   }
 }
 

@@ -11,7 +11,7 @@ import {
   parseIsoLocal,
   parseIsoTime,
 } from "../iso-times.ts";
-import { type Json, JsonNumber } from "../json-tree.ts";
+import { JsonNumber } from "../json-tree.ts";
 import { formatGuid } from "../schema-id.ts";
 import { DecodingError, MAX_DECIMAL_BYTES, toShownDecimal } from "../shown-value.ts";
 import { parseDecimal, twosComplement } from "../typed-value.ts";
@@ -82,7 +82,7 @@ export function logicalTypeOf(type: AvroType): LogicalType | undefined {
 }
 
 /** Converts a value in the written form of its logical type. Returns undefined if it has another form. */
-export function parseWritten(logical: LogicalType, value: Json | undefined): Underlying | undefined {
+export function parseWritten(logical: LogicalType, value: unknown): Underlying | undefined {
   const text = value instanceof JsonNumber ? value.text : value;
   return typeof text === "string" ? logical.parse?.(text) : undefined;
 }

@@ -1,8 +1,9 @@
 // Avro's times and some other logical types are shown as they are stored. A filter also needs what they mean.
 
+import { ROOT } from "../json-index.ts";
 import { newObject, type ShownValue } from "../shown-value.ts";
 import { isObject, parseBytes, parseInteger } from "../typed-value.ts";
-import { outlineOf, readingsOf } from "./avro-branches.ts";
+import { readingsOfShown } from "./avro-branches.ts";
 import { type AvroLayout, layoutOf } from "./avro-layout.ts";
 import type { AvroType } from "./avro-types.ts";
 
@@ -36,8 +37,7 @@ function inFields(value: ShownValue, typeOf: (name: string) => AvroType | undefi
 function inUnion(union: AvroLayout, value: ShownValue): ShownValue {
   const choices = union.branches.filter(({ kind }) => kind !== "null");
   if (choices.length === 1 && !isObject(value)) return logicalValues(choices[0], value);
-  const json = outlineOf(value, 1);
-  const [best] = readingsOf(union, json);
+  const [best] = readingsOfShown(union, value);
   if (best === undefined) return null;
-  return best.value === json ? logicalValues(best.branch, value) : inFields(value, () => best.branch.type);
+  return best.value === ROOT ? logicalValues(best.branch, value) : inFields(value, () => best.branch.type);
 }

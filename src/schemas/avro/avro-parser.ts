@@ -1,5 +1,6 @@
 import { repeatedValues } from "../../core/base/repeats.ts";
-import { invalid, type Json, JsonNumber, type JsonObject, parseJsonTree, requireStrings } from "../json-tree.ts";
+import { parseJsonTree } from "../json-index.ts";
+import { invalid, type Json, JsonNumber, type JsonObject, requireStrings } from "../json-tree.ts";
 import { Budget, PartCount, qualifiedName, SchemaError, scopeOf } from "../limits.ts";
 import type { Reference } from "../typed-value.ts";
 import { normalizedDefault } from "./avro-defaults.ts";

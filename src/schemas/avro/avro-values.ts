@@ -1,4 +1,6 @@
 // How JSON stands for Avro's simple values. The decoder and the encoder both follow these rules.
+import type { JsonIndex } from "../json-index.ts";
+import type { Node } from "../json-scanner.ts";
 import type { Json } from "../json-tree.ts";
 import { parseBytes, parseFloatValue, parseInteger, parseScaled, twosComplement } from "../typed-value.ts";
 import type { AvroLayout } from "./avro-layout.ts";
@@ -13,7 +15,7 @@ export type SimpleValue = null | boolean | Underlying;
  */
 export function simpleValue(
   layout: AvroLayout,
-  value: Json | undefined,
+  value: Json | number | undefined,
   takesWritten: boolean,
 ): SimpleValue | undefined {
   const found = underlyingValue(layout, value);
@@ -23,8 +25,19 @@ export function simpleValue(
   return logical.allows?.(found as Underlying) === false ? undefined : found;
 }
 
+/** Like `simpleValue`, for a part of an index. Text is not decoded, so its result is "". */
+export function simpleValueAt(
+  layout: AvroLayout,
+  json: JsonIndex,
+  node: Node,
+  takesWritten: boolean,
+): SimpleValue | undefined {
+  if (layout.isText) return json.isText(node) ? "" : undefined;
+  return simpleValue(layout, layout.isNumeric ? json.numeric(node) : json.simple(node), takesWritten);
+}
+
 /** Like `simpleValue`, but ignores all logical types except `decimal`. */
-export function underlyingValue(layout: AvroLayout, value: Json | undefined): SimpleValue | undefined {
+export function underlyingValue(layout: AvroLayout, value: Json | number | undefined): SimpleValue | undefined {
   switch (layout.kind) {
     case "string":
       // UTF-8 cannot represent half of a surrogate pair.
@@ -50,7 +63,7 @@ export function underlyingValue(layout: AvroLayout, value: Json | undefined): Si
   }
 }
 
-function bytesValue({ decimal, size }: AvroLayout, value: Json | undefined): Uint8Array | undefined {
+function bytesValue({ decimal, size }: AvroLayout, value: Json | number | undefined): Uint8Array | undefined {
   if (decimal === null) {
     const bytes = parseBytes(value);
     return size === null || bytes?.length === size ? bytes : undefined;

@@ -1,12 +1,13 @@
 import { ByteSource } from "../byte-source.ts";
 import type { FormatCodec } from "../codec.ts";
 import { withoutByteOrderMark } from "../json-bytes.ts";
+import { indexOfText } from "../json-index.ts";
 import { JsonInput } from "../json-input.ts";
 import { compactJson, quoteLongNumbers } from "../json-text.ts";
+import { SchemaError } from "../limits.ts";
 import { type DecodedValue, DecodingError, type ShownValue, toShownText } from "../shown-value.ts";
 import { requireTimeLimit } from "../time-limit.ts";
 import type { Reference } from "../typed-value.ts";
-import { JsonIndex } from "./json-index.ts";
 import { parseNodes, type Subschema } from "./json-nodes.ts";
 import { jsonOutline } from "./json-outline.ts";
 import { JsonValidator } from "./json-validator.ts";
@@ -41,14 +42,7 @@ export function jsonCodec(text: string, references: readonly Reference[]): Forma
     decode(bytes) {
       const body = withoutByteOrderMark(bytes);
       const json = toShownText(body);
-      const { isValid, hasSpaces } = new JsonIndex(body);
-      try {
-        // JSON that exceeds the limits of validation is still shown.
-        if (!isValid) JSON.parse(json);
-      } catch (error) {
-        throw new DecodingError((error as Error).message);
-      }
-      return new DecodedJson(isValid && !hasSpaces ? json : compactJson(json));
+      return new DecodedJson(mayHaveSpaces(body, json) ? compactJson(json) : json);
     },
     write(input, out) {
       validator.check(schema(), input);
@@ -63,4 +57,20 @@ export function jsonCodec(text: string, references: readonly Reference[]): Forma
     isQuick: (size) => size <= QUICK_BYTES,
     outline: () => jsonOutline(schema(), validator),
   };
+}
+
+/** Takes the same JSON as bytes and as text. Throws a `DecodingError` if it is invalid. */
+function mayHaveSpaces(bytes: Uint8Array, text: string): boolean {
+  try {
+    return indexOfText(bytes).hasSpaces;
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+  }
+  try {
+    // JSON that exceeds the limits of validation is still shown.
+    JSON.parse(text);
+    return true;
+  } catch (error) {
+    throw new DecodingError((error as Error).message);
+  }
 }

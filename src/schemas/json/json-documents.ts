@@ -1,4 +1,5 @@
-import { describeJson, type Json, type JsonObject, parseJsonTree } from "../json-tree.ts";
+import { parseJsonTree } from "../json-index.ts";
+import { describeJson, type Json, type JsonObject } from "../json-tree.ts";
 import { type Budget, PartCount, SchemaError } from "../limits.ts";
 import type { Reference } from "../typed-value.ts";
 

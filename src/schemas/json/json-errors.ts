@@ -1,7 +1,9 @@
 // Chooses the error to show. A walk lists all mismatches, each followed by its causes.
+import type { JsonIndex } from "../json-index.ts";
+import type { Node } from "../json-scanner.ts";
 import { abbreviatedJson, EncodingError } from "../typed-value.ts";
-import type { JsonIndex, Node } from "./json-index.ts";
 import { NOTHING_ALLOWED } from "./json-rules.ts";
+import { exactValue } from "./json-values.ts";
 
 /** A keyword that a part of a value violates. */
 export interface Mismatch {
@@ -18,7 +20,9 @@ export interface Mismatch {
 /** Returns the error for the first invalid part of a value. */
 export function toEncodingError([first]: readonly Mismatch[], index: JsonIndex): EncodingError {
   const { place, node, reason } = causeOf(first);
-  return new EncodingError(`${place === "" ? "The value" : place} is ${abbreviatedJson(index.value(node))}. ${reason}`);
+  return new EncodingError(
+    `${place === "" ? "The value" : place} is ${abbreviatedJson(exactValue(index.tree(node)))}. ${reason}`,
+  );
 }
 
 /** Returns the mismatch itself, or if it has alternatives, that of the one which the value resembles. */

@@ -1,8 +1,9 @@
 // Converts the keywords of any draft into rules, which are plain data that `JsonWalk` applies to a value.
+import { ALL_TYPES, TYPE } from "../json-scanner.ts";
 import { invalid, type Json, requireStrings } from "../json-tree.ts";
 import { SchemaError } from "../limits.ts";
+import { NameTable } from "../name-table.ts";
 import { requireTimeLimit } from "../time-limit.ts";
-import { ALL_TYPES, TYPE } from "./json-index.ts";
 import { REFERENCE_KEYWORDS, type SchemaNode, type Subschema, UnsupportedError } from "./json-nodes.ts";
 import { BOUNDS, boundOf, itemKeywords } from "./json-shapes.ts";
 import { formatTest, patternTest, type TextTest } from "./json-texts.ts";
@@ -49,14 +50,9 @@ export type GeneralRule =
   | { readonly keyword: "if"; readonly when: Rules; readonly ifTrue: Rules; readonly ifFalse: Rules };
 
 export interface Property {
-  readonly name: string;
-  /** The name in UTF-8. */
-  readonly codes: readonly number[];
   /** Undefined if only `required` names the property. */
   readonly rules: Rules | undefined;
   readonly isRequired: boolean;
-  /** Position in the schema, which is the order of the errors. */
-  readonly position: number;
 }
 
 export interface Dependency {
@@ -73,9 +69,10 @@ export interface ObjectRules {
   readonly maxProperties: number | undefined;
   readonly names: Rules | undefined;
   readonly dependencies: readonly Dependency[];
-  readonly properties: ReadonlyMap<string, Property>;
-  /** The properties by position. Most values have them in this order. */
-  readonly inOrder: readonly Property[];
+  /** The properties in the order of the schema, which is the order of the errors. */
+  readonly properties: readonly Property[];
+  /** Undefined if there are no properties. */
+  readonly table: NameTable | undefined;
   readonly patterns: readonly { readonly pattern: TextTest | SchemaError; readonly rules: Rules }[];
   readonly additional: Rules | undefined;
   readonly unevaluated: Rules | undefined;
@@ -223,14 +220,6 @@ export class RuleBook {
     const listed = this.orProblem(() => requireStrings(node.list("required"), "required"));
     const required = new Set(listed instanceof SchemaError ? [] : listed);
     const names = [...new Set([...declared.keys(), ...required])];
-    const inOrder = names.map((name, position) => ({
-      name,
-      // Half of a surrogate pair can only be written with an escape, and no string is spelled with a bare 0.
-      codes: name.isWellFormed() ? [...Buffer.from(name)] : [0],
-      rules: declared.get(name),
-      isRequired: required.has(name),
-      position,
-    }));
     return {
       problem: listed instanceof SchemaError ? listed : undefined,
       required,
@@ -238,8 +227,8 @@ export class RuleBook {
       maxProperties: boundOf(node, "maxProperties")?.value,
       names: this.convertOptional(node, "propertyNames"),
       dependencies: [...this.dependencies(node)],
-      properties: new Map(inOrder.map((each) => [each.name, each])),
-      inOrder,
+      properties: names.map((name) => ({ rules: declared.get(name), isRequired: required.has(name) })),
+      table: names.length === 0 ? undefined : new NameTable(names),
       patterns: Array.from(this.convertMembers(node, "patternProperties"), ([pattern, rules]) => ({
         pattern: this.patternTest(pattern),
         rules,

@@ -1,9 +1,9 @@
-import type { JsonInput } from "../json-input.ts";
+import { type JsonIndex, ROOT } from "../json-index.ts";
+import { JsonInput } from "../json-input.ts";
 import { SchemaError } from "../limits.ts";
 import { tryWithoutTimeLimit, withTimeLimit } from "../time-limit.ts";
 import { EncodingError, throwTooSlow } from "../typed-value.ts";
 import { toEncodingError } from "./json-errors.ts";
-import { JsonIndex, ROOT } from "./json-index.ts";
 import type { Subschema } from "./json-nodes.ts";
 import { RuleBook, type Target } from "./json-rules.ts";
 import { JsonWalk } from "./json-walk.ts";
@@ -29,9 +29,8 @@ export class JsonValidator {
   /** Returns whether the value matches; false also if that cannot be checked, for which `check` gives the reason. */
   accepts(schema: Subschema, value: unknown): boolean {
     const target = this.book.targetOf(schema);
-    const index = new JsonIndex(Buffer.from(JSON.stringify(value)));
     try {
-      return index.isValid && isMatch(index, target, this.book.hasProblems);
+      return isMatch(new JsonInput(JSON.stringify(value)).index(), target, this.book.hasProblems);
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error;
       return false;

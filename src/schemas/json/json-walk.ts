@@ -1,22 +1,32 @@
+import type { JsonIndex } from "../json-index.ts";
+import { NONE, type Node, TYPE } from "../json-scanner.ts";
+import type { JsonNumber } from "../json-tree.ts";
 import { SchemaError } from "../limits.ts";
+import { NO_POSITION } from "../name-table.ts";
 import { requireTimeLimit } from "../time-limit.ts";
 import { fieldPath } from "../typed-value.ts";
 import type { Mismatch } from "./json-errors.ts";
-import { type JsonIndex, NONE, type Node, TYPE } from "./json-index.ts";
 import type {
   ArrayRules,
   Dependency,
   GeneralRule,
   NumberRule,
   ObjectRules,
-  Property,
   Rules,
   StringRules,
   Target,
   ValuesRule,
 } from "./json-rules.ts";
 import type { TextTest } from "./json-texts.ts";
-import { compareNumbers, type ExactNumber, equalityKey, isMultipleOf, isSimple } from "./json-values.ts";
+import {
+  compareNumbers,
+  type ExactNumber,
+  equalityKey,
+  exactNumber,
+  exactValue,
+  isMultipleOf,
+  isSimple,
+} from "./json-values.ts";
 
 /** Number of steps after which a walk requires a time limit. A step is about the work of applying one schema. */
 const QUICK_STEPS = 100_000;
@@ -69,7 +79,7 @@ export class JsonWalk {
 
   private matchesRules(rules: Rules, type: number, value: Node, outer: Evaluated): boolean {
     const earlier = this.mismatches.length;
-    if ((rules.types & type) === 0) {
+    if ((rules.types & type) === 0 && !this.isAllowedInteger(rules, type, value)) {
       if (!this.explains) return false;
       this.fail("type", value, `Instance type "${typeNameOf(type)}" is invalid. Expected "${rules.expectedTypes}".`);
     }
@@ -88,6 +98,13 @@ export class JsonWalk {
           ? this.matchesObject(container as ObjectRules, value, evaluated)
           : this.matchesArray(container as ArrayRules, value, evaluated);
     return isMatch && this.mismatches.length === earlier;
+  }
+
+  /** A number with a fraction or an exponent may be an integer too, such as 1.0. */
+  private isAllowedInteger({ types }: Rules, type: number, node: Node): boolean {
+    if (type !== TYPE.number || (types & TYPE.integer) === 0) return false;
+    const value = Number(this.numberOf(node));
+    return Math.floor(value) === value;
   }
 
   /** Applies a further schema to the same value. It does not see what its neighbours have evaluated. */
@@ -189,12 +206,12 @@ export class JsonWalk {
 
     const ordered = this.explains ? this.inSchemaOrder(rules, object) : undefined;
     let missing = rules.required.size;
-    let position = 0;
+    let position = NO_POSITION;
     let others: Node[] | undefined;
     for (let name = index.first(object), at = 0; name !== NONE; name = index.next(name), at++) {
       const current = ordered === undefined ? name : ordered[at];
-      const property = this.propertyOf(rules, current, position);
-      if (property !== undefined) position = property.position + 1;
+      position = this.positionOf(rules, current, position);
+      const property = position === NO_POSITION ? undefined : rules.properties[position];
       if (property?.isRequired) missing--;
       if (property?.rules === undefined) {
         others ??= [];
@@ -229,19 +246,18 @@ export class JsonWalk {
     return true;
   }
 
-  /** Looks a name up, first at the position that follows the previous name's. */
-  private propertyOf({ inOrder, properties }: ObjectRules, name: Node, position: number): Property | undefined {
-    this.steps++;
-    if (position < inOrder.length && this.index.isSpelled(name, inOrder[position].codes)) return inOrder[position];
-    return inOrder.length === 0 ? undefined : properties.get(this.stringOf(name));
+  private positionOf({ table }: ObjectRules, name: Node, previous: number): number {
+    this.spendOnText(name);
+    return table === undefined ? NO_POSITION : table.find(this.index, name, previous);
   }
 
-  private inSchemaOrder({ properties }: ObjectRules, object: Node): Node[] {
+  private inSchemaOrder(rules: ObjectRules, object: Node): Node[] {
+    const { properties } = rules;
     return this.index
       .children(object)
       .map((name) => {
-        const property = properties.get(this.stringOf(name));
-        return { name, position: property?.rules === undefined ? properties.size : property.position };
+        const position = this.positionOf(rules, name, NO_POSITION);
+        return { name, position: properties[position]?.rules === undefined ? properties.length : position };
       })
       .sort((a, b) => a.position - b.position)
       .map(({ name }) => name);
@@ -346,8 +362,7 @@ export class JsonWalk {
   }
 
   private matchesNumber(rules: readonly NumberRule[], node: Node): boolean {
-    this.spendOnText(node);
-    const value = this.index.number(node);
+    const value = this.numberOf(node);
     for (const { keyword, limit } of rules)
       if (!this.isWithin(keyword, node, value, limit))
         if (!this.fail(keyword, node, `${value} ${VIOLATIONS[keyword]} ${limit}.`)) return false;
@@ -368,15 +383,18 @@ export class JsonWalk {
   }
 
   private matchesString({ minLength: min, maxLength: max, tests }: StringRules, node: Node): boolean {
-    const text = this.stringOf(node);
-    // A character has one or two code units.
-    if ((min !== undefined && text.length < 2 * min) || (max !== undefined && text.length > max)) {
-      const length = countCharacters(text);
+    const { index } = this;
+    // Without escapes, a character has one to four bytes.
+    const bytes = index.width(node) - 2;
+    const isSurelyWithin = index.isPlain(node) && bytes > 4 * ((min ?? 0) - 1) && bytes <= (max ?? bytes);
+    if (!isSurelyWithin && (min !== undefined || max !== undefined)) {
+      const length = countCharacters(this.stringOf(node));
       if (min !== undefined && length < min)
         if (!this.fail("minLength", node, `String is too short (${length} < ${min}).`)) return false;
       if (max !== undefined && length > max)
         if (!this.fail("maxLength", node, `String is too long (${length} > ${max}).`)) return false;
     }
+    const text = tests.length === 0 ? "" : this.stringOf(node);
     for (const { keyword, test, reason } of tests)
       if (!this.passes(test, text) && !this.fail(keyword, node, reason)) return false;
     return true;
@@ -393,13 +411,32 @@ export class JsonWalk {
     return this.index.string(node);
   }
 
+  private numberOf(node: Node): ExactNumber {
+    this.spendOnText(node);
+    const value = this.index.numeric(node);
+    return typeof value === "number" ? value : exactNumber((value as JsonNumber).text);
+  }
+
   private build(node: Node): unknown {
     if (this.index.typeOf(node) === TYPE.string) return this.stringOf(node);
-    return this.index.value(node, (width) => this.spend(BUILDING_STEPS + width / CHARS_PER_STEP));
+    this.spendOnBuilding(node);
+    return exactValue(this.index.tree(node));
+  }
+
+  private spendOnBuilding(node: Node): void {
+    const { index } = this;
+    const type = index.typeOf(node);
+    this.spend(BUILDING_STEPS);
+    if (type < TYPE.array) this.spendOnText(node);
+    else
+      for (const child of index.children(node)) {
+        this.spendOnBuilding(child);
+        if (type === TYPE.object) this.spendOnBuilding(index.valueAfter(child));
+      }
   }
 
   private spendOnText(node: Node): void {
-    this.spend(this.index.width(node) / CHARS_PER_STEP);
+    this.spend(1 + ((this.index.width(node) / CHARS_PER_STEP) | 0));
   }
 
   private spend(steps: number): void {

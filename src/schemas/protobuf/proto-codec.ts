@@ -14,7 +14,7 @@ export function protobufCodec(text: string, references: readonly Reference[]): F
   const [decoder, encoder] = [new ProtoDecoder(layouts), new ProtoEncoder(layouts)];
   return {
     decode: (bytes) => decoder.decode(bytes),
-    write: (input, out, message) => encoder.write(out, message, input.tree()),
+    write: (input, out, message) => encoder.write(out, message, input.index()),
     validate: (bytes) => decoder.validate(bytes),
     isQuick: (size) => size <= QUICK_BYTES,
     outline: (message = null) => protoOutline(layouts, message),

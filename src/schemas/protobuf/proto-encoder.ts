@@ -1,11 +1,14 @@
 import { WireType } from "@bufbuild/protobuf/wire";
 import { ByteWriter } from "../byte-writer.ts";
+import { type JsonIndex, ROOT } from "../json-index.ts";
+import { NONE, type Node, TYPE } from "../json-scanner.ts";
 import type { Json, JsonObject } from "../json-tree.ts";
+import { NO_POSITION } from "../name-table.ts";
 import { toShownBytes } from "../shown-value.ts";
 import { EncodingError, fieldPath, notAllowed, unknownField } from "../typed-value.ts";
 import type { ProtoLayouts } from "./proto-layouts.ts";
 import { type FieldPlan, type MessagePlan, ProtoPlans } from "./proto-plans.ts";
-import { isZero, type Scalar } from "./proto-scalars.ts";
+import type { Scalar } from "./proto-scalars.ts";
 import { hasInlineFields, VALUE } from "./short-forms.ts";
 
 /** The last step of a path: a name, an index, or undefined for none. Paths are joined late, because most are not shown. */
@@ -15,7 +18,7 @@ type Step = string | number | undefined;
 interface Member {
   readonly field: FieldPlan;
   readonly name: string;
-  readonly given: Json;
+  readonly given: Node;
 }
 
 export class ProtoEncoder {
@@ -31,10 +34,10 @@ export class ProtoEncoder {
    * Appends the message `name`, or the first if `name` is null, after its indexes. Throws an
    * `EncodingError` that names the field if the value does not match.
    */
-  write(out: ByteWriter, name: string | null, value: Json): void {
+  write(out: ByteWriter, name: string | null, json: JsonIndex): void {
     const { plan, prefix } = this.roots.get(name) ?? this.addRoot(name);
     for (const each of prefix) out.zigzag(each);
-    this.writeMessage(out, plan, value, "");
+    new ValueWriter(this.plans, json, out).writeMessage(plan, ROOT, "");
   }
 
   private addRoot(name: string | null): { plan: MessagePlan; prefix: readonly number[] } {
@@ -50,19 +53,39 @@ export class ProtoEncoder {
     this.roots.set(name, root);
     return root;
   }
+}
 
-  private writeMessage(out: ByteWriter, plan: MessagePlan, value: Json, place: string): void {
+/** Writes the parts of one value. */
+class ValueWriter {
+  private readonly plans: ProtoPlans;
+  private readonly json: JsonIndex;
+  private readonly out: ByteWriter;
+
+  constructor(plans: ProtoPlans, json: JsonIndex, out: ByteWriter) {
+    this.plans = plans;
+    this.json = json;
+    this.out = out;
+  }
+
+  writeMessage(plan: MessagePlan, value: Node, place: string): void {
     if (plan.problem !== undefined) throw new EncodingError(`${plan.problem}.`);
-    const { shortForm, sorted } = plan;
-    const members = (plan.isAny ? this.pack(value, place) : shortForm?.parse(value)) ?? value;
-    if (!(members instanceof Map))
-      throw notAllowed(place, value, shortForm?.expected ?? `an object with the fields ${namesOf(plan).join(", ")}`);
+    const { json } = this;
+    const { shortForm, sorted, names } = plan;
+    const expanded = plan.isAny ? this.pack(json.tree(value), place) : shortForm?.parse(json.tree(value));
+    const object = expanded === undefined ? value : json.add(expanded);
+    if (json.typeOf(object) !== TYPE.object) {
+      const expected = shortForm?.expected ?? `an object with the fields ${namesOf(plan).join(", ")}`;
+      throw notAllowed(place, json.tree(value), expected);
+    }
     const slots = new Array<Member | undefined>(sorted.length);
-    for (const [name, given] of members) {
-      const field = plan.byName.get(name);
-      if (field === undefined) throw unknownField(place, name, namesOf(plan));
+    for (let key = json.first(object), position = NO_POSITION; key !== NONE; key = json.next(key)) {
+      position = names.find(json, key, position);
+      if (position === NO_POSITION) throw unknownField(place, json.string(key), namesOf(plan));
+      const given = json.valueAfter(key);
       // In Protobuf's JSON, null means that a field is not set.
-      if (given === null) continue;
+      if (json.typeOf(given) === TYPE.null) continue;
+      const field = plan.named[position];
+      const name = names.names[position];
       const rival = slots[field.slot];
       if (rival !== undefined)
         throw new EncodingError(`${fieldPath(place, rival.name)} and ${name} are both set; expected only one of them.`);
@@ -73,62 +96,71 @@ export class ProtoEncoder {
     for (const field of sorted) {
       const member = slots[field.slot];
       if (member?.field !== field) continue;
-      const step = members === value ? member.name : undefined;
-      if (field.kind === "single") this.writeValue(out, field, member.given, place, step, !field.hasPresence);
-      else this.writeRepeated(out, field, member.given, pathOf(place, step));
+      const step = expanded === undefined ? member.name : undefined;
+      if (field.kind === "single") this.writeValue(field, member.given, place, step, !field.hasPresence);
+      else this.writeRepeated(field, member.given, pathOf(place, step));
     }
   }
 
-  private writeRepeated(out: ByteWriter, field: FieldPlan, value: Json, place: string): void {
+  private writeRepeated(field: FieldPlan, value: Node, place: string): void {
+    const { json, out } = this;
     const { scalar } = field;
+    const type = json.typeOf(value);
     // A list of pairs has the same encoding as a map, so either may be written like the other.
-    if (value instanceof Map && field.hasPairs && field.wireType !== WireType.StartGroup)
-      this.writeMap(out, field, value, place);
-    else if (!Array.isArray(value)) throw notAllowed(place, value, field.kind === "map" ? "an object" : "a list");
-    else if (field.isPacked && value.length > 0 && scalar !== undefined) {
+    if (type === TYPE.object && field.hasPairs && field.wireType !== WireType.StartGroup)
+      this.writeMap(field, value, place);
+    else if (type !== TYPE.array)
+      throw notAllowed(place, json.tree(value), field.kind === "map" ? "an object" : "a list");
+    else if (field.isPacked && json.count(value) > 0 && scalar !== undefined) {
       writeTag(out, field, WireType.LengthDelimited);
       const start = out.beginSized();
-      for (let at = 0; at < value.length; at++) scalar.write(out, parse(scalar, value[at], place, at));
+      for (let item = json.first(value), at = 0; item !== NONE; item = json.next(item), at++)
+        this.writeScalar(scalar, item, place, at);
       out.endSized(start, "varint");
-    } else for (let at = 0; at < value.length; at++) this.writeValue(out, field, value[at], place, at, false);
+    } else
+      for (let item = json.first(value), at = 0; item !== NONE; item = json.next(item), at++)
+        this.writeValue(field, item, place, at, false);
   }
 
-  private writeMap(out: ByteWriter, field: FieldPlan, entries: JsonObject, place: string): void {
+  private writeMap(field: FieldPlan, object: Node, place: string): void {
+    const { json, out } = this;
     const [keyField, valueField] = field.message.fields;
     const omitsNull = valueField.scalar === undefined && valueField.message.name !== VALUE;
     const hasBoolKeys = keyField.type === "bool";
     const keyPlace = `A key of ${place}`;
-    for (const [name, value] of entries) {
+    for (let key = json.first(object); key !== NONE; key = json.next(key)) {
+      const name = json.string(key);
+      const value = json.valueAfter(key);
       writeTag(out, field, WireType.LengthDelimited);
       const start = out.beginSized();
-      const key = hasBoolKeys && (name === "true" || name === "false") ? name === "true" : name;
-      this.writeValue(out, keyField, key, keyPlace, undefined, false);
-      if (value !== null || !omitsNull) this.writeValue(out, valueField, value, place, name, false);
+      const isBool = hasBoolKeys && (name === "true" || name === "false");
+      this.writeValue(keyField, isBool ? json.add(name === "true") : key, keyPlace, undefined, false);
+      if (json.typeOf(value) !== TYPE.null || !omitsNull) this.writeValue(valueField, value, place, name, false);
       out.endSized(start, "varint");
     }
   }
 
-  private writeValue(
-    out: ByteWriter,
-    field: FieldPlan,
-    value: Json,
-    place: string,
-    step: Step,
-    omitsZero: boolean,
-  ): void {
+  private writeValue(field: FieldPlan, value: Node, place: string, step: Step, omitsDefault: boolean): void {
+    const { out } = this;
     const { scalar, wireType } = field;
+    const beforeTag = out.length;
+    writeTag(out, field, wireType);
     if (scalar !== undefined) {
-      const parsed = parse(scalar, value, place, step);
-      if (omitsZero && isZero(parsed)) return;
-      writeTag(out, field, wireType);
-      scalar.write(out, parsed);
+      const afterTag = out.length;
+      this.writeScalar(scalar, value, place, step);
+      // The default of each type, and no other value, is encoded as zeros.
+      if (omitsDefault && out.hasOnlyZerosAfter(afterTag)) out.rewind(beforeTag);
       return;
     }
-    writeTag(out, field, wireType);
     const start = wireType === WireType.StartGroup ? undefined : out.beginSized();
-    this.writeMessage(out, field.message, value, pathOf(place, step));
+    this.writeMessage(field.message, value, pathOf(place, step));
     if (start === undefined) writeTag(out, field, WireType.EndGroup);
     else out.endSized(start, "varint");
+  }
+
+  private writeScalar(scalar: Scalar, value: Node, place: string, step: Step): void {
+    if (!scalar.write(this.out, this.json, value))
+      throw notAllowed(pathOf(place, step), this.json.tree(value), scalar.expected);
   }
 
   /** Returns the fields of an `Any` that is given with `@type` and its content. */
@@ -145,19 +177,14 @@ export class ProtoEncoder {
       content.size === 1 &&
       content.has("value");
     const inner = new ByteWriter();
-    this.writeMessage(inner, plan, isWrapped ? (content.get("value") as Json) : content, place);
+    const node = this.json.add(isWrapped ? (content.get("value") as Json) : content);
+    new ValueWriter(this.plans, this.json, inner).writeMessage(plan, node, place);
     return new Map(Object.entries({ type_url: url, value: toShownBytes(inner.take()) }));
   }
 }
 
 function writeTag(out: ByteWriter, { number }: FieldPlan, wireType: WireType): void {
   out.varint(((number << 3) | wireType) >>> 0);
-}
-
-function parse(scalar: Scalar, value: Json, place: string, step: Step): unknown {
-  const parsed = scalar.parse(value);
-  if (parsed === undefined) throw notAllowed(pathOf(place, step), value, scalar.expected);
-  return parsed;
 }
 
 function pathOf(place: string, step: Step): string {

@@ -1,5 +1,6 @@
 // What the decoder and the encoder need of a message, worked out once instead of for each record.
 import type { WireType } from "@bufbuild/protobuf/wire";
+import { NameTable } from "../name-table.ts";
 import { interned } from "../shown-value.ts";
 import { requireTimeLimit } from "../time-limit.ts";
 import { type FieldLayout, isMessage, type ProtoLayouts } from "./proto-layouts.ts";
@@ -71,7 +72,9 @@ export interface MessagePlan {
   /** The fields with low numbers, by number. `byNumber` has all. */
   readonly byLowNumber: readonly (FieldPlan | undefined)[];
   readonly byNumber: ReadonlyMap<number, FieldPlan>;
-  readonly byName: ReadonlyMap<string, FieldPlan>;
+  /** All names of the fields and extensions, and the field that each of them stands for. */
+  readonly names: NameTable;
+  readonly named: readonly FieldPlan[];
   readonly extensions: ReadonlyMap<number, unknown>;
 }
 
@@ -87,7 +90,8 @@ export const NO_FIELDS: MessagePlan = {
   sorted: [],
   byLowNumber: [],
   byNumber: new Map(),
-  byName: new Map(),
+  names: new NameTable([]),
+  named: [],
   extensions: new Map(),
 };
 
@@ -137,7 +141,8 @@ export class ProtoPlans {
       sorted: [...all.values()].sort((a, b) => a.number - b.number),
       byLowNumber: Array.from({ length: 2 * fields.length + 16 }, (_, number) => numbered.get(number)),
       byNumber: numbered,
-      byName: new Map(Array.from(byName, ([name, layout]) => [name, all.get(layout) as FieldPlan])),
+      names: new NameTable([...byName.keys()]),
+      named: Array.from(byName.values(), (layout) => all.get(layout) as FieldPlan),
       extensions,
     };
   }

@@ -1,7 +1,8 @@
 // How each type other than a message is shown, entered and encoded.
 import type { ByteSource } from "../byte-source.ts";
 import type { ByteWriter } from "../byte-writer.ts";
-import type { Json } from "../json-tree.ts";
+import type { JsonIndex } from "../json-index.ts";
+import type { Node } from "../json-scanner.ts";
 import { type ShownValue, toShownBytes, toShownFloat, toShownFloat32, toShownInteger } from "../shown-value.ts";
 import { parseFloatValue, parseInteger } from "../typed-value.ts";
 import { type IntegerType, isWide, rangeOf, type ScalarType } from "./proto-layouts.ts";
@@ -10,66 +11,71 @@ import { parseHexOrBase64 } from "./short-forms.ts";
 
 type Integer = number | bigint;
 
-export interface Scalar<T = unknown> {
+export interface Scalar {
   /** Description of the values, for errors. */
   readonly expected: string;
   /** The default, as it is shown. */
   readonly zero: ShownValue;
   read(source: ByteSource): ShownValue;
-  /** Returns undefined if the value has another form. */
-  parse(value: Json): T | undefined;
-  write(out: ByteWriter, value: T): void;
+  /** Returns false, and writes nothing, if the value has another form. */
+  write(out: ByteWriter, json: JsonIndex, node: Node): boolean;
 }
 
-export const STRING: Scalar<string> = {
+export const STRING: Scalar = {
   expected: "a string",
   zero: "",
   read: (source) => source.text(source.varint32()),
-  // UTF-8 cannot represent half of a surrogate pair.
-  parse: (value) => (typeof value === "string" && value.isWellFormed() ? value : undefined),
-  write(out, value) {
-    const start = out.beginSized();
-    out.text(value);
-    out.endSized(start, "varint");
+  write(out, json, node) {
+    const isText = json.isText(node);
+    if (isText) json.writeString(node, out, "varint");
+    return isText;
   },
 };
 
-const BYTES: Scalar<Uint8Array> = {
+const BYTES: Scalar = {
   expected: "bytes like 0x00ff, or base64",
   zero: "0x",
   read: (source) => toShownBytes(source.take(source.varint32())),
-  parse: parseHexOrBase64,
-  write(out, value) {
+  write(out, json, node) {
+    const value = parseHexOrBase64(json.tree(node));
+    if (value === undefined) return false;
     out.varint(value.length);
     out.bytes(value);
+    return true;
   },
 };
 
-const BOOL: Scalar<boolean> = {
+const BOOL: Scalar = {
   expected: "true or false",
   zero: false,
   read: (source) => source.varint() !== 0,
-  parse: (value) => (typeof value === "boolean" ? value : undefined),
-  write: (out, value) => out.byte(value ? 1 : 0),
+  write(out, json, node) {
+    const value = json.simple(node);
+    if (typeof value === "boolean") out.byte(value ? 1 : 0);
+    return typeof value === "boolean";
+  },
 };
 
-const FLOAT: Scalar<number> = {
+const FLOAT: Scalar = {
   expected: "a number",
   zero: 0,
   read: (source) => toShownFloat32(source.float()),
-  parse(value) {
-    const number = parseFloatValue(value, "float");
-    return number === undefined ? undefined : Math.fround(number);
+  write(out, json, node) {
+    const value = parseFloatValue(json.numeric(node), "float");
+    if (value !== undefined) out.float(value);
+    return value !== undefined;
   },
-  write: (out, value) => out.float(value),
 };
 
-const DOUBLE: Scalar<number> = {
+const DOUBLE: Scalar = {
   expected: "a number",
   zero: 0,
   read: (source) => toShownFloat(source.double()),
-  parse: (value) => parseFloatValue(value, "double"),
-  write: (out, value) => out.double(value),
+  write(out, json, node) {
+    const value = parseFloatValue(json.numeric(node), "double");
+    if (value !== undefined) out.double(value);
+    return value !== undefined;
+  },
 };
 
 const writeVarint = (out: ByteWriter, value: Integer): void => out.varint(value);
@@ -104,12 +110,7 @@ export function scalarOf(type: ScalarType | EnumType): Scalar {
   return scalar;
 }
 
-/** Returns whether the result of `parse` is the default of its type. −0 is not. */
-export function isZero(value: unknown): boolean {
-  return Object.is(value, 0) || value === "" || value === false || (value instanceof Uint8Array && value.length === 0);
-}
-
-function integer(type: IntegerType, read: Scalar["read"], write: Scalar<Integer>["write"]): Scalar<Integer> {
+function integer(type: IntegerType, read: Scalar["read"], write: (out: ByteWriter, value: Integer) => void): Scalar {
   const [min, max] = rangeOf(type);
   const bits = isWide(type) ? 64 : 32;
   const isSigned = min < 0;
@@ -117,15 +118,18 @@ function integer(type: IntegerType, read: Scalar["read"], write: Scalar<Integer>
     expected: `a whole number from ${min} to ${max}`,
     zero: 0,
     read,
-    parse: (value) => parseInteger(value, bits, isSigned),
-    write,
+    write(out, json, node) {
+      const value = parseInteger(json.numeric(node), bits, isSigned);
+      if (value !== undefined) write(out, value);
+      return value !== undefined;
+    },
   };
 }
 
-function enumScalar({ name, values }: EnumType): Scalar<Integer> {
+function enumScalar({ name, values }: EnumType): Scalar {
   // The first of several aliases counts.
   const names = new Map(values.map((each) => [each.number, each.name] as const).reverse());
-  const numbers = new Map<Json, number>(values.map((each) => [each.name, each.number] as const).reverse());
+  const numbers = new Map<unknown, number>(values.map((each) => [each.name, each.number] as const).reverse());
   if (name === "google.protobuf.NullValue") numbers.set(null, 0);
   return {
     expected: `one of ${values.map((each) => each.name).join(", ")}`,
@@ -134,8 +138,12 @@ function enumScalar({ name, values }: EnumType): Scalar<Integer> {
       const number = source.varint32() | 0;
       return names.get(number) ?? number;
     },
-    parse: (value) => numbers.get(value) ?? parseInteger(value, 32, true),
-    write: writeVarint,
+    write(out, json, node) {
+      const given = json.numeric(node);
+      const value = numbers.get(given) ?? parseInteger(given, 32, true);
+      if (value !== undefined) out.varint(value);
+      return value !== undefined;
+    },
   };
 }
 

@@ -1,4 +1,4 @@
-import { describePosition } from "../json-tree.ts";
+import { describePosition } from "../json-text.ts";
 import { checkNesting, type PartCount, SchemaError } from "../limits.ts";
 import { unescaped } from "./proto-strings.ts";
 import { parseInteger } from "./proto-tree.ts";
