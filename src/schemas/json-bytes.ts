@@ -8,7 +8,9 @@ export function skipCharacters(bytes: Uint8Array, view: DataView, from: number):
     const word = view.getInt32(at, true);
     // In each term, a byte borrows from its top bit if it is a control character, a quotation mark or a backslash.
     const borrows = (word - 0x2020_2020) | ((word ^ 0x2222_2222) - 0x0101_0101) | ((word ^ 0x5c5c_5c5c) - 0x0101_0101);
-    if ((borrows & ~word & 0x8080_8080) !== 0) break;
+    const found = borrows & ~word & 0x8080_8080;
+    // A borrow spoils only the bytes that follow it, so the lowest bit is right.
+    if (found !== 0) return at + ((31 - Math.clz32(found & -found)) >> 3);
   }
   for (const { length } = bytes; at < length; at++) {
     const byte = bytes[at];

@@ -8,7 +8,6 @@ import {
   type JsonOptions,
   JsonScanner,
   MAY_BE_MALFORMED,
-  NEEDS_DECODING,
   NEEDS_PARSING,
   NEXT,
   NONE,
@@ -19,9 +18,11 @@ import {
 import { type Json, JsonNumber } from "./json-tree.ts";
 
 export const ROOT: Node = 0;
+/** Length from which a call to Node's UTF-8 decoder is faster than checking for ASCII in a loop. */
+const NATIVE_TEXT_BYTES = 128;
 const SHARED_BYTES = 64 * 1024;
 /** Marks a node that is not in the text. Its bytes cannot be read. */
-const ADDED = NEEDS_PARSING | NEEDS_DECODING | MAY_BE_MALFORMED;
+const ADDED = NEEDS_PARSING | MAY_BE_MALFORMED;
 
 let sharedScanner: JsonScanner | undefined;
 
@@ -106,7 +107,7 @@ export class JsonIndex {
     return all;
   }
 
-  /** Returns the number of bytes that a string or number has in the text. For an added one, it counts code units. */
+  /** Returns the number of bytes that a string or number has in the text. An added one has its code units and two quotation marks. */
   width(node: Node): number {
     return this.cells[node + TO] - this.cells[node + FROM];
   }
@@ -136,9 +137,10 @@ export class JsonIndex {
     const { cells } = this;
     const from = cells[node + FROM];
     const to = cells[node + TO];
-    if (cells[node] === TYPE.string) return this.ascii(from + 1, to - 1);
-    if (this.isPlain(node)) return this.scanner.buffer.toString("utf8", from + 1, to - 1);
-    return JSON.parse(this.scanner.buffer.toString("utf8", from, to)) as string;
+    if (!this.isPlain(node)) return JSON.parse(this.scanner.buffer.toString("utf8", from, to)) as string;
+    let allBits = to - from < NATIVE_TEXT_BYTES ? 0 : 0x80;
+    for (let at = from + 1; at < to && allBits < 0x80; at++) allBits |= this.codes[at];
+    return allBits < 0x80 ? this.ascii(from + 1, to - 1) : this.scanner.buffer.toString("utf8", from + 1, to - 1);
   }
 
   /** Writes the number of a string's bytes in UTF-8, and then these bytes. */
@@ -197,7 +199,7 @@ export class JsonIndex {
     const { scanner } = this;
     const node = scanner.used;
     const text = value instanceof JsonNumber ? value.text : typeof value === "string" ? value : "";
-    scanner.add(typeOfTree(value) | ADDED, NONE, text.length);
+    scanner.add(typeOfTree(value) | ADDED, NONE, text.length + 2);
     this.cells = scanner.cells;
     this.size += text.length;
     this.added.push(value);

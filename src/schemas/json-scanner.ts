@@ -21,17 +21,15 @@ export const TYPE = { null: 1, boolean: 2, integer: 4, number: 8, string: 16, ar
 export const ALL_TYPES = 127;
 /** Marks a string with escapes, and a number with an exponent or many digits. */
 export const NEEDS_PARSING = 128;
-/** Marks a string that may have other characters than ASCII. */
-export const NEEDS_DECODING = 256;
 /** Marks a string that may have half of a surrogate pair. */
-export const MAY_BE_MALFORMED = 512;
+export const MAY_BE_MALFORMED = 256;
 
 /** A value, or the name of a member, as the position of its four cells. */
 export type Node = number;
 /** In place of the node that follows the last one. */
 export const NONE: Node = 0;
 // After the type, the cells hold the range of the text, and the next item or name. An array or object has its first
-// item or name and their count in place of the range. A member's value follows its name, and has the name's hash.
+// item or name and their count in place of the range. A member's value follows its name.
 export const FROM = 1;
 export const TO = 2;
 export const NEXT = 3;
@@ -40,11 +38,9 @@ export const CELLS = 4;
 const MAX_DIGITS = 1000;
 const MAX_EXPONENT_DIGITS = 9;
 const EXACT_DIGITS = 15;
-/** Number of bytes at the beginning of a string that are hashed. The others are skipped faster. */
-const HASHED_BYTES = 24;
 /** Number of names up to which comparing all pairs is faster than a `Map`. */
 const FEW_NAMES = 48;
-const SHORT_ESCAPES = '"\\/bfnrt';
+const SHORT_ESCAPES = new Set(Array.from('"\\/bfnrt', (char) => char.charCodeAt(0)));
 const SPACE = 32;
 const PLUS = 43;
 const SLASH = 47;
@@ -73,8 +69,6 @@ export class JsonScanner {
   /** The objects that may have a name twice. */
   readonly suspects: Node[] = [];
   private readonly options: JsonOptions | undefined;
-  /** Hash of the beginning of the last string. */
-  private hash = 0;
 
   constructor(maxBytes: number, options?: JsonOptions) {
     this.codes = new Uint8Array(maxBytes + 1);
@@ -141,26 +135,25 @@ export class JsonScanner {
     this.add(type, NONE, 0);
     let at = this.skipSpaces(from + 1);
     if (codes[at] === close) return at + 1;
-    /** A bit for each name, by its hash. */
+    /** A bit for each name, by its length and its last byte. */
     let seen = 0;
     let mayRepeat = false;
     for (let link = node + FROM; ; at++) {
       const child = this.used;
-      let hash = 0;
       if (type === TYPE.object) {
-        at = this.skipSpaces(at);
-        if (codes[at] !== QUOTE) throw this.unexpected(at, "a string");
-        at = this.skipSpaces(this.scanString(at));
+        const start = this.skipSpaces(at);
+        if (codes[start] !== QUOTE) throw this.unexpected(start, "a string");
+        const end = this.scanString(start);
+        const bit = 1 << (5 * (end - start) + codes[end - 2]);
+        mayRepeat ||=
+          (this.cells[child] & NEEDS_PARSING) !== 0 || ((seen & bit) !== 0 && this.mayHaveName(node, start, end));
+        seen |= bit;
+        at = this.skipSpaces(end);
         if (codes[at] !== COLON) throw this.unexpected(at, "a colon");
         at++;
-        hash = this.hash;
-        mayRepeat ||=
-          (this.cells[child] & NEEDS_PARSING) !== 0 || ((seen & (1 << hash)) !== 0 && this.mayHaveName(node, hash));
-        seen |= 1 << hash;
       }
       at = this.skipSpaces(this.scanValue(at, depth));
       const { cells } = this;
-      if (type === TYPE.object) cells[child + CELLS + NEXT] = hash;
       cells[link] = child;
       link = child + NEXT;
       cells[node + TO]++;
@@ -171,41 +164,32 @@ export class JsonScanner {
     return at + 1;
   }
 
-  private mayHaveName(object: Node, hash: number): boolean {
-    const { cells } = this;
+  /** Returns whether an object has many names, or one that is written like the bytes between `from` and `to`. */
+  private mayHaveName(object: Node, from: number, to: number): boolean {
+    const { cells, codes } = this;
     if (cells[object + TO] > FEW_NAMES) return true;
-    for (let name = cells[object + FROM]; name !== NONE; name = cells[name + NEXT])
-      if (cells[name + CELLS + NEXT] === hash) return true;
+    for (let name = cells[object + FROM]; name !== NONE; name = cells[name + NEXT]) {
+      const shift = cells[name + FROM] - from;
+      if (cells[name + TO] !== to + shift) continue;
+      let at = to - 2;
+      while (at > from && codes[at] === codes[at + shift]) at--;
+      if (at === from) return true;
+    }
     return false;
   }
 
   private scanString(from: number): number {
-    const { codes } = this;
-    let hash = 0;
-    let allBits = 0;
-    let at = from + 1;
-    for (const limit = at + HASHED_BYTES; at < limit; at++) {
-      const code = codes[at];
-      if (code === QUOTE) {
-        this.hash = hash & 0x3fff_ffff;
-        return this.add(allBits < 0x80 ? TYPE.string : TYPE.string | NEEDS_DECODING, from, at + 1);
-      }
-      if (code === BACKSLASH || code < SPACE) break;
-      hash = ((hash << 5) + hash + code) | 0;
-      allBits |= code;
-    }
-    this.hash = hash & 0x3fff_ffff;
-    return this.scanRestOfString(from, at);
+    const end = skipCharacters(this.codes, this.view, from + 1);
+    return this.codes[end] === QUOTE ? this.add(TYPE.string, from, end + 1) : this.scanEscapes(from, end);
   }
 
-  /** Scans a string that is long or has escapes, from `start` on. */
-  private scanRestOfString(from: number, start: number): number {
+  /** Scans the rest of a string, from `start` on. */
+  private scanEscapes(from: number, start: number): number {
     const { codes, view } = this;
-    let type = TYPE.string | NEEDS_DECODING;
-    let at = skipCharacters(codes, view, start);
+    let type = TYPE.string | NEEDS_PARSING;
+    let at = start;
     while (codes[at] === BACKSLASH) {
-      type |= NEEDS_PARSING;
-      if (SHORT_ESCAPES.includes(String.fromCharCode(codes[at + 1]))) at += 2;
+      if (SHORT_ESCAPES.has(codes[at + 1])) at += 2;
       else if (isUnicodeEscape(codes, at)) {
         if (codes[at + 2] === 100 || codes[at + 2] === 68) type |= MAY_BE_MALFORMED;
         at += 6;

@@ -383,11 +383,10 @@ export class JsonWalk {
   }
 
   private matchesString({ minLength: min, maxLength: max, tests }: StringRules, node: Node): boolean {
-    const { index } = this;
-    // Without escapes, a character has one to four bytes.
-    const bytes = index.width(node) - 2;
-    const isSurelyWithin = index.isPlain(node) && bytes > 4 * ((min ?? 0) - 1) && bytes <= (max ?? bytes);
-    if (!isSurelyWithin && (min !== undefined || max !== undefined)) {
+    // A character has 1 to 4 bytes, or up to 12 as an escape.
+    const bytes = this.index.width(node) - 2;
+    const maxPerCharacter = this.index.isPlain(node) ? 4 : 12;
+    if ((min !== undefined && bytes < maxPerCharacter * min) || (max !== undefined && bytes > max)) {
       const length = countCharacters(this.stringOf(node));
       if (min !== undefined && length < min)
         if (!this.fail("minLength", node, `String is too short (${length} < ${min}).`)) return false;
