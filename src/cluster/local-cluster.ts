@@ -199,7 +199,7 @@ export class LocalCluster implements RunningCluster {
     const { waitForBrokers, waitForTopics } = await import("../admin/readiness.ts");
     const { security = null, ownLogin } = this.plan;
     if (ownLogin) this.runtime ??= await ownRuntime(ownLogin);
-    if (security !== null) this.runtime = await createClusterUser(security, addresses, watch);
+    if (security !== null) this.runtime = await createClusterUser(this.plan, security, watch);
     const securedWatch = { ...watch, runtime: this.runtime };
     const missing = await waitForBrokers(addresses, securedWatch);
     if (missing === null && options.from && placementOf(this.plan) !== null)

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -121,3 +121,24 @@ test("a deleted user is cut off from every broker and from the registry, even af
     assert.equal(await status(), 401);
   });
 });
+
+for (const mode of ["in-process", "processes"] as const)
+  test(`no start brings back the stored password of admin once it was changed (${mode})`, async () => {
+    const options = { mode, dataDir: join(folder, `admin-${mode}`) };
+    const file = join(options.dataDir, "security/security.json");
+    const storePassword = (password?: string): void =>
+      writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), password }));
+    const chosen = 'my "own" one';
+    const loginOf = async ({ cluster, links }: Scene) => ({
+      printed: cluster.clientSettings?.kafkajs.sasl.password,
+      isChosenValid: await links("admin", chosen)[0].then(Boolean, () => false),
+    });
+    await withCluster(options, ({ admin }) => replacePassword(admin, "admin", chosen, MECHANISM));
+    await assert.rejects(withCluster(options, loginOf), /security\.json is no longer valid.*admin has another one/);
+    storePassword(chosen);
+    assert.deepEqual(await withCluster(options, loginOf), { printed: chosen, isChosenValid: true });
+    storePassword(undefined);
+    const renewed = await withCluster(options, loginOf);
+    assert.equal(renewed.isChosenValid, false);
+    assert.deepEqual(await withCluster(options, loginOf), renewed);
+  });

@@ -107,7 +107,7 @@ export class InProcessCluster implements RunningCluster {
     // The brokers must also know the cluster's user.
     const addresses = this.plan.brokers.map(({ port }) => ({ host: this.plan.host, port }));
     const watch = { deadline: Number.POSITIVE_INFINITY, check: async () => this.requireAlive() };
-    this.runtime = await createClusterUser(security, addresses, watch);
+    this.runtime = await createClusterUser(this.plan, security, watch);
     await waitForBrokers(addresses, { ...watch, runtime: awakeRuntime(this.runtime) });
   }
 

@@ -29,6 +29,8 @@ export interface ClusterSecurity {
   /** User name and password for clients. */
   readonly username: string;
   readonly password: string;
+  /** Whether the brokers have yet to get this password. Afterwards, no start sets it, because it may have been revoked. */
+  readonly isPasswordNew?: boolean;
   /** Password that the brokers use to log in to each other. */
   readonly brokerPassword: string;
   /**
@@ -78,13 +80,17 @@ const SECURITY_FILE = "security.json";
 
 /** Generates the passwords, as well as certificates for `hosts`. */
 export function newSecurity(hosts: readonly string[]): ClusterSecurity {
-  const passwords = { password: newPassword(), brokerPassword: newPassword() };
+  const passwords = { ...newClientPassword(), brokerPassword: newPassword() };
   return { ...newCertificates(hosts), username: CLIENT_USER, ...passwords, directory: null };
 }
 
 function newCertificates(hosts: readonly string[]): Pick<ClusterSecurity, "authority" | "broker"> {
   const authority = new CertificateAuthority("Holdfast throw-away CA");
   return { authority: authority.certificate, broker: authority.issue(BROKER_USER, hosts) };
+}
+
+function newClientPassword(): Pick<ClusterSecurity, "password" | "isPasswordNew"> {
+  return { password: newPassword(), isPasswordNew: true };
 }
 
 function newPassword(): string {
@@ -116,7 +122,7 @@ export async function openSecurity(
   await (isDurable ? makeDirectoriesDurably(directory, 0o700) : mkdir(directory, { recursive: true, mode: 0o700 }));
   const file = join(directory, SECURITY_FILE);
   const saved = existsSync(file) ? parseSecurity(await readFile(file, "utf8")) : undefined;
-  // The brokers' data does not depend on the old secrets, because each start sets the user's password.
+  // The brokers' data does not depend on the old secrets, because the start sets a new password.
   if (saved === null)
     onWarning?.(`${file} is damaged, so the cluster has new certificates and passwords. Give them to its clients.`);
   let security = saved ?? newSecurity(hosts);
@@ -153,10 +159,11 @@ async function closeToOthers(directory: string, onWarning: SecurityOptions["onWa
   }
 }
 
-/** Returns the certificates and passwords in the text of `SECURITY_FILE`, or null if it is damaged. */
+/** Returns the secrets in the text of `SECURITY_FILE`, or null if it is damaged. A removed password is replaced. */
 function parseSecurity(text: string): ClusterSecurity | null {
   try {
-    const security = JSON.parse(text) as ClusterSecurity;
+    const saved = JSON.parse(text) as ClusterSecurity;
+    const security = saved.password === undefined ? { ...saved, ...newClientPassword() } : saved;
     const { authority, broker, username, password, brokerPassword, oauth } = security;
     const certificate = new X509Certificate(broker.certificate);
     const isValid =
@@ -181,6 +188,11 @@ function isCertificateFor(pem: string, hosts: readonly string[]): boolean {
 /** Returns the path of a cluster's client properties file. The cluster must have a directory. */
 export function clientPropertiesPath({ directory }: ClusterSecurity): string {
   return join(directory as string, CLIENT_FILE);
+}
+
+/** Returns the path of the file with a cluster's secrets. The cluster must have a directory. */
+export function securityFilePath({ directory }: ClusterSecurity): string {
+  return join(directory as string, SECURITY_FILE);
 }
 
 /**
@@ -209,7 +221,7 @@ export function securityProperties(
   for (const listener of listeners) {
     const prefix = `listener.name.${listener.toLowerCase()}`;
     // Clients may use PLAIN too, because librdkafka before 2.6.1 cannot log in with SCRAM.
-    const client = listener === controller ? "" : ` user_${username}="${password}"`;
+    const client = listener === controller ? "" : ` user_${username}=${quoteJaasValue(password)}`;
     properties[`${prefix}.plain.sasl.jaas.config`] = `${PLAIN_MODULE} ${login}${client};`;
     if (listener === controller) continue;
     for (const mechanism of ["scram-sha-256", "scram-sha-512"]) {
