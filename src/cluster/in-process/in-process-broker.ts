@@ -12,6 +12,7 @@ import type { MetadataImage } from "../../core/metadata/image.ts";
 import type { Disk, Network } from "../../core/ports/index.ts";
 import type { ReplicaManager } from "../../core/replication/replica-manager.ts";
 import { HoldfastNode } from "../../core/server/node.ts";
+import { readNewestImage } from "../../core/server/recovery/metadata-salvage.ts";
 import { adoptProducer, applyDelayedMetadata, runDueChecks } from "../../core/server/test-hooks.ts";
 import type { AdoptedProducer } from "../../core/transactions/rules.ts";
 import { NodeCompression } from "../../runtime/codecs/compression.ts";
@@ -206,6 +207,7 @@ export class InProcessBroker implements RunningBroker {
       containsBugs: containsBugs(),
       events: this.events,
       tlsStores,
+      readNewestImage,
       audit,
       interceptor: options.tap.interceptor(
         this.plan.id,

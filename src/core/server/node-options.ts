@@ -1,6 +1,7 @@
 import type { EventFeed } from "../base/events.ts";
 import type { NodeConfig } from "../config/node-config.ts";
-import type { AuditSink, TlsStores } from "../ports/index.ts";
+import type { MetadataImage } from "../metadata/image.ts";
+import type { AuditSink, Ports, TlsStores } from "../ports/index.ts";
 import type { RequestInterceptor } from "./front/request-faults.ts";
 import type { ProcessUsage } from "./health/resource-findings.ts";
 import type { LogLevelName } from "./log-levels.ts";
@@ -18,6 +19,8 @@ export interface NodeOptions {
   readonly events: EventFeed;
   /** Key and trust stores of the TLS listeners. */
   readonly tlsStores?: TlsStores;
+  /** Reads a metadata log to its end, so that a node with TLS starts with its newest stores. */
+  readonly readNewestImage?: (ports: Ports, directory: string) => MetadataImage | null;
   /** Measures the process. Absent if the node has no process of its own. */
   readonly processUsage?: () => ProcessUsage;
   /** Absent if the node has no process of its own. */

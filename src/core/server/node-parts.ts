@@ -154,7 +154,14 @@ export function assembleNode(node: NodeHost, base: NodeBase, logs: LogManager, m
   loader.addPublisher(new AckAfterPublisher(ports, config, logs, incarnationId));
   loader.addPublisher(new PeerNames(ports, config));
   loader.addPublisher(new StorageSettings(config, logs));
-  if (tlsStores !== null) loader.addPublisher(new TlsStoreSettings(config, tlsStores, ports.logger));
+  if (tlsStores !== null) {
+    const settings = new TlsStoreSettings(ports.logger, config, tlsStores, {
+      isComplete,
+      readNewestImage: () => options.readNewestImage?.(ports, config.metadataLogDir) ?? null,
+      closeConnections: (names) => front.closeConnections(names),
+    });
+    loader.addPublisher(settings);
+  }
   const producerIds = new ProducerIdPool(ports, config, channel);
   const state = new StateGuard(ports, config.nodeId, heapMeter ?? config.memory.shares.heap);
   let broker: BrokerService | null = null;

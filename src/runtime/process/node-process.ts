@@ -8,6 +8,7 @@ import type { Logger } from "../../core/ports/index.ts";
 import type { TieredStorage } from "../../core/ports/remote-store.ts";
 import type { LogLevelName } from "../../core/server/log-levels.ts";
 import { HoldfastNode } from "../../core/server/node.ts";
+import { readNewestImage } from "../../core/server/recovery/metadata-salvage.ts";
 import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.ts";
 import { INVENTORY_FILE } from "../../core/storage/inventory/inventory.ts";
 import { StorageError } from "../../core/storage/storage-error.ts";
@@ -161,6 +162,7 @@ export class NodeProcess {
       release: RELEASE,
       events: this.events,
       tlsStores: network.tls,
+      readNewestImage,
       processUsage: () => processUsage(this.config.memory.limitBytes),
       heapMeter: heapMeter(this.config.memory.shares.heap),
       containsBugs: containsBugs(),

@@ -232,7 +232,7 @@ export class FrontBench {
   undo: Undo | null = null;
   appends: TransactionalAppends | null = null;
   authorizer: StandardAuthorizer | null = null;
-  private readonly config: NodeConfig;
+  readonly config: NodeConfig;
   private readonly channel: ControllerChannel;
   /** Replicas and coordinators that receive the metadata once `startReplicas` has been called. */
   private readonly publishers: MetadataPublisher[] = [];

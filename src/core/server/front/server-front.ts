@@ -192,7 +192,13 @@ export class ServerFront implements ConnectionFront, MetadataPublisher, TimerTas
     for (const connection of [...this.connections, ...this.waiting]) connection.destroy();
   }
 
-  /** Closes the connections of deleted users and of revoked delegation tokens. */
+  /** Closes the connections on these listeners immediately. */
+  closeConnections(listeners: readonly string[]): void {
+    for (const connection of [...this.connections, ...this.waiting])
+      if (listeners.includes(connection.listener.name)) connection.destroy();
+  }
+
+  /** Closes the connections whose password or delegation token is no longer valid. */
   onMetadata(delta: MetadataDelta): void {
     if (delta.credentialsRevoked.size + delta.tokensRevoked.size === 0) return;
     for (const connection of [...this.connections])

@@ -49,6 +49,16 @@ export function salvageMetadata(ports: Ports, metadataDirectory: string): Salvag
   return new Salvage(ports).read(path, initialRecords(ports, metadataDirectory));
 }
 
+/** Returns the metadata at the end of a log; null if it cannot be read, which the node's start reports. */
+export function readNewestImage(ports: Ports, metadataDirectory: string): MetadataImage | null {
+  try {
+    return salvageMetadata(ports, metadataDirectory).image;
+  } catch (error) {
+    if (error instanceof DiskError || error instanceof ProtocolError) return null;
+    throw error;
+  }
+}
+
 function initialRecords(ports: Ports, metadataDirectory: string): MetadataRecord[] {
   try {
     return readBootstrap(metadataDirectory, ports) ?? bootstrapRecords();
