@@ -32,7 +32,6 @@ function writeLogin(user: string, password: string, more: Record<string, string>
 
 async function changePassword(...users: string[]): Promise<void> {
   for (const user of users) await cluster.createUser(user, "new");
-  await cluster.broker(1).restart();
 }
 
 test("backup run and consume continue with the new password in a client's file or a clusters file", async (context) => {
@@ -96,4 +95,21 @@ test("a bucket's rejection of the keys is final after a minute without any succe
   assert.equal(await attemptAt(70, true), "retried");
   assert.equal(await attemptAt(129, true), "retried");
   assert.equal(await attemptAt(130, true), "final");
+});
+
+test("a user who changes the password of its own login gets it for both mechanisms", async () => {
+  await cluster.createUser("own", "old");
+  const run = (password: string, ...args: string[]) =>
+    cli.run([
+      ...args,
+      "--bootstrap-server",
+      cluster.bootstrapServers,
+      "--command-config",
+      writeLogin("own", password, { "sasl.mechanism": "SCRAM-SHA-256" }),
+    ]);
+  const changed = await run("old", "user", "create", "own", "--password", "new", "--mechanism", "SCRAM-SHA-256");
+  assert.equal(changed.code, 0, changed.stderr);
+  assert.equal((await run("new", "topic", "list")).code, 0);
+  const other = ["--bootstrap-server", cluster.bootstrapServers, "--command-config", writeLogin("own", "new")];
+  assert.equal((await cli.run(["topic", "list", ...other])).code, 0);
 });

@@ -82,8 +82,19 @@ export async function replacePassword(
   const link = await admin.anyWithController();
   const iterations = new Map([[mechanism, MIN_ITERATIONS]]);
   for (const each of await credentialsOf(link, user)) iterations.set(each.mechanism, each.iterations);
-  for (const [name, count] of iterations) await setPassword(link, user, password, name, count);
+  const wanted = [...iterations].map(([name, count]) => ({ mechanism: name, count }));
+  for (const each of ownMechanismLast(admin, wanted))
+    await setPassword(link, user, password, each.mechanism, each.count);
   return notes;
+}
+
+/**
+ * Orders the changes of a user's passwords. A request may change each user only once, so each mechanism needs its own
+ * request, and this client loses its connection once it has changed the password with which it logged in.
+ */
+export function ownMechanismLast<T extends { readonly mechanism: string }>(admin: Admin, changes: readonly T[]): T[] {
+  const rank = ({ mechanism }: T): number => Number(mechanism === admin.runtime.sasl?.mechanism);
+  return changes.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Assumes all mechanisms if this client may not list the users. */
@@ -139,11 +150,7 @@ export async function deleteUser(admin: Admin, user: string): Promise<void> {
   if (found === undefined)
     throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users with SCRAM.");
   const link = await admin.anyWithController();
-  // A request may change each user only once, so each mechanism needs its own request. This client's mechanism comes
-  // last, because it loses its connection if it deletes itself.
-  const rank = (name: string): number => Number(name === admin.runtime.sasl?.mechanism);
-  const mechanisms = found.mechanisms.map(({ mechanism }) => mechanism).sort((a, b) => rank(a) - rank(b));
-  for (const mechanism of mechanisms) await deletePassword(link, user, mechanism);
+  for (const { mechanism } of ownMechanismLast(admin, found.mechanisms)) await deletePassword(link, user, mechanism);
 }
 
 export function deletePassword(link: BrokerLink, user: string, mechanismName: string): Promise<void> {

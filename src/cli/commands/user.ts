@@ -84,7 +84,7 @@ async function checkTarget(admin: Admin, user: string, { json }: PasswordOptions
   const { confirmLoss, isInteractive } = await import("../confirm.ts");
   if (json === true || !isInteractive() || (await userExists(admin, user)) !== true) return;
   const { note } = await import("../output/output.ts");
-  note(`User ${user} exists. Its current password will stop working.`);
+  note(`User ${user} exists. Its current password will stop working, and its connections will close.`);
   if (!(await confirmLoss())) throw new Failure("Nothing was changed.");
 }
 

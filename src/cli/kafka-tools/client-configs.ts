@@ -1,7 +1,7 @@
 // The part of kafka-configs for quotas and SCRAM passwords.
 
 import { alterQuotas, describeQuotas } from "../../admin/access/quotas.ts";
-import { deletePassword, describeUsers, setPassword } from "../../admin/access/users.ts";
+import { deletePassword, describeUsers, ownMechanismLast, setPassword } from "../../admin/access/users.ts";
 import type { Admin } from "../../admin/admin.ts";
 import type { ConfigChange } from "../../admin/configs.ts";
 import type { QuotaClient, QuotaReport } from "../../admin/reports.ts";
@@ -48,7 +48,7 @@ export async function alterClient(admin: Admin, client: ClientFilter, changes: r
   if (client.length > 1 || type !== "user" || !user || passwords.length < changes.length)
     throw usage(`${passwords[0].mechanism} needs a single named user, and cannot be changed together with quotas.`);
   const link = await admin.anyWithController();
-  for (const { mechanism, password, iterations } of passwords) {
+  for (const { mechanism, password, iterations } of ownMechanismLast(admin, passwords)) {
     if (password === null) await deletePassword(link, user, mechanism);
     else await setPassword(link, user, password, mechanism, iterations);
   }

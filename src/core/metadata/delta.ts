@@ -26,7 +26,7 @@ export class MetadataDelta {
   /** Keys of the quotas and SCRAM credentials that records have changed. A snapshot's changes are not listed. */
   readonly quotasChanged = new Set<string>();
   readonly credentialsChanged = new Set<string>();
-  /** Keys of the SCRAM credentials that were deleted, even if they exist again. */
+  /** Keys of the SCRAM credentials that were replaced or deleted, even if they exist again. */
   readonly credentialsRevoked = new Set<string>();
   /** Ids of the delegation tokens that were removed, or that now expire earlier. */
   readonly tokensRevoked = new Set<string>();
@@ -125,10 +125,13 @@ export class MetadataDelta {
       case "ClientQuotaRecord":
         this.setQuota(record.value);
         break;
-      case "UserScramCredentialRecord":
-        this.scram = this.scram.set(`${record.value.mechanism}:${record.value.name}`, record.value);
-        this.credentialsChanged.add(`${record.value.mechanism}:${record.value.name}`);
+      case "UserScramCredentialRecord": {
+        const key = `${record.value.mechanism}:${record.value.name}`;
+        if (isReplaced(this.scram.get(key), record.value)) this.credentialsRevoked.add(key);
+        this.scram = this.scram.set(key, record.value);
+        this.credentialsChanged.add(key);
         break;
+      }
       case "RemoveUserScramCredentialRecord":
         this.scram = this.scram.delete(`${record.value.mechanism}:${record.value.name}`);
         this.credentialsRevoked.add(`${record.value.mechanism}:${record.value.name}`);
@@ -179,11 +182,8 @@ export class MetadataDelta {
   replaceWholeParts(image: MetadataImage): void {
     this.nextProducerId = image.producerIds.nextProducerId;
     this.clientQuotas = image.clientQuotas;
-    // A snapshot does not show whether a user with another password was deleted in between.
-    for (const key of this.scram.keys()) {
-      const [before, after] = [this.scram.get(key), image.scram.get(key)];
-      if (!before || !after || !equalBytes(before.storedKey, after.storedKey)) this.credentialsRevoked.add(key);
-    }
+    for (const key of this.scram.keys())
+      if (isReplaced(this.scram.get(key), image.scram.get(key))) this.credentialsRevoked.add(key);
     for (const { tokenId, expirationTimestamp } of this.delegationTokens.values())
       if ((image.delegationTokens.get(tokenId)?.expirationTimestamp ?? 0) < expirationTimestamp)
         this.tokensRevoked.add(tokenId);
@@ -266,4 +266,11 @@ export class MetadataDelta {
     const quotas = changedQuotas(this.clientQuotas.get(key), record);
     this.clientQuotas = quotas === null ? this.clientQuotas.delete(key) : this.clientQuotas.set(key, quotas);
   }
+}
+
+type Credential = { readonly storedKey: Uint8Array } | undefined;
+
+/** Returns whether a SCRAM credential existed, and is now another one or gone. */
+function isReplaced(before: Credential, after: Credential): boolean {
+  return before !== undefined && (after === undefined || !equalBytes(before.storedKey, after.storedKey));
 }

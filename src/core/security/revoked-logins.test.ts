@@ -92,16 +92,20 @@ test("a login that began before its user was deleted fails", () => {
   assert.ok(scene.logIn("ann", "secret", false, () => scene.delete("ann")).isClosed);
 });
 
-test("a new password leaves the connections open, so that applications can change over", () => {
-  const scene = new Scene("ann");
-  const client = scene.logIn("ann");
-  scene.setPassword("ann", "other");
-  assert.equal(client.call(Apis.Metadata, 12, { topics: [] }).clusterId, "cluster");
+test("a new password closes the connections that logged in with the old one, and no others", () => {
+  const scene = new Scene("ann", "bob");
+  const clients = [scene.logIn("ann"), scene.logIn("bob")];
+  scene.setPassword("ann", "other", SHA_512);
+  assert.deepEqual(areOpen(...clients), [true, true]);
+  clients.push(scene.logIn("ann", "secret", false, () => scene.setPassword("ann", "other")));
+  assert.deepEqual(areOpen(...clients, scene.logIn("ann", "other")), [false, true, false, true]);
 });
 
-test("the nodes keep their connections if their own user is deleted", () => {
+test("the nodes keep their connections if their own user gets a new password, or is deleted", () => {
   const scene = new Scene("node");
   const client = scene.logIn("node");
+  scene.setPassword("node", "other");
+  assert.deepEqual(areOpen(client, scene.logIn("node"), scene.logIn("node", "other")), [true, false, true]);
   scene.delete("node");
   assert.deepEqual(areOpen(client, scene.logIn("node")), [true, false]);
 });

@@ -140,7 +140,7 @@ export class SaslAuthentication implements Authentication {
   }
 
   revoke({ credentialsRevoked, tokensRevoked }: Revocations): boolean {
-    // Without their connections to each other, the nodes could not create their own user again.
+    // Without their connections to each other, the nodes could not learn of their own next password.
     const isNode = this.isComplete && this.principal.name === this.mechanism?.nodeUser;
     // An unfinished exchange has already looked its credential up.
     this.isRevoked ||= [this.credential, this.exchange?.storedCredential].some(

@@ -115,7 +115,7 @@ export class Sessions {
     session.timer = this.cluster.target.runtime.later(CHECK_MS, () => this.check(session), false);
   }
 
-  /** Brokers keep serving connections after a new password, and Apache Kafka after a deletion, so the login is tried again. */
+  /** Apache Kafka keeps serving connections after a new password or a deletion, so the login is tried again. */
   private async check(session: Session): Promise<void> {
     if (this.endIfExpired(session)) return;
     this.scheduleCheck(session);

@@ -46,7 +46,7 @@ const MAX_OUTPUT_BYTES = 1024 * 1024;
 /** Maximum size of a request that is decoded although its client has not logged in, in bytes. */
 const MAX_EARLY_REQUEST_BYTES = 4096;
 
-const REVOKED = "its user or delegation token was revoked";
+const REVOKED = "its password or delegation token was revoked";
 
 const NO_RESPONSE: readonly Uint8Array[] = [];
 
@@ -167,10 +167,10 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.reader.maxBytes = this.front.maxRequestBytes;
   }
 
-  /** Closes the connection, because its login has been revoked. A user who deletes itself still gets the response. */
+  /** Closes the connection, because its login has been revoked. A user who revokes it still gets the response. */
   onRevoked(): void {
-    const isDeleting = this.inFlight.length === 1 && this.inFlight[0].api.key === Apis.AlterUserScramCredentials.key;
-    if (isDeleting) this.closesAfterResponse = true;
+    const isRevoking = this.inFlight.length === 1 && this.inFlight[0].api.key === Apis.AlterUserScramCredentials.key;
+    if (isRevoking) this.closesAfterResponse = true;
     else if (this.isOpen) this.reject(REVOKED);
   }
 
