@@ -1,8 +1,9 @@
 // Collects the image's operating system from this machine: Node, a shell, a few tools and their libraries.
 import { execFileSync, spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { machine } from "node:os";
 import { dirname, join } from "node:path";
+import { attribute } from "./debian-packages.mjs";
 import { nodeLicence } from "./form.mjs";
 import { filesBelow } from "./payload.mjs";
 
@@ -13,6 +14,7 @@ const TOOLS = [
 ].flatMap((line) => line.split(" "));
 /** Unlike dash, bash passes on variables with hyphens, such as those for SCRAM-SHA-512. */
 const LINKS = { bin: "usr/bin", sbin: "usr/sbin", lib: "usr/lib", lib64: "usr/lib64", "usr/bin/sh": "bash" };
+const LIBRARIES = `/lib/${machine()}-linux-gnu`;
 const LICENCES = "/usr/share/common-licenses";
 
 /** Throws unless this machine can provide the system. Older versions of glibc need plugins to resolve host names. */
@@ -34,12 +36,16 @@ export function writeSystem(directory, addons) {
   copyFileSync(nodeLicence(), target("usr/share/doc/node/LICENSE"));
 
   const tools = TOOLS.map((name) => `/usr/bin/${name}`);
-  const programs = [...tools, ...librariesOf([process.execPath, ...tools, ...addons])];
+  const programs = [process.execPath, ...tools, ...addons];
+  const files = attribute([...tools, ...librariesOf(programs, LIBRARIES)]);
+  for (const { path, source } of files) copyFileSync(source, target(path));
+  // A program may need a later version of a library than its package has.
+  librariesOf(programs, join(directory, LIBRARIES));
   const licences = filesBelow(LICENCES).map((name) => join(LICENCES, name));
-  for (const path of [...programs, ...licences, "/etc/os-release"]) copyFileSync(path, target(path));
+  for (const path of [...licences, "/etc/os-release"]) copyFileSync(path, target(path));
 
   // The packages' versions lead to their sources and their known vulnerabilities.
-  for (const qualified of packagesOf(programs)) {
+  for (const qualified of new Set(files.map(({ owner }) => owner))) {
     const [name] = qualified.split(":");
     writeFileSync(target(`var/lib/dpkg/status.d/${name}`), execFileSync("dpkg-query", ["--status", qualified]));
     copyFileSync(`/usr/share/doc/${name}/copyright`, target(`usr/share/doc/${name}/copyright`));
@@ -47,22 +53,15 @@ export function writeSystem(directory, addons) {
 }
 
 /**
- * Returns Debian's libraries that these programs load. This machine may prefer others, such as those of a newer GCC,
- * which the image's loader would not find.
- * @type {(programs: string[]) => Set<string>}
+ * Returns the libraries that these programs load, from `folder` if it has them. This machine may prefer others, such as
+ * those of a newer GCC, which the image's loader would not find.
+ * @type {(programs: string[], folder: string) => Set<string>}
  */
-function librariesOf(programs) {
-  const env = { ...process.env, LD_LIBRARY_PATH: `/lib/${machine()}-linux-gnu` };
-  const libraries = new Set(execFileSync("ldd", programs, { encoding: "utf8", env }).match(/\/\S+(?= \(0x)/g));
-  const foreign = [...libraries].find((path) => !/^(\/usr)?\/lib(64)?\//.test(path));
-  if (foreign !== undefined)
-    throw new Error(`The image needs ${foreign}, which is not Debian's. Install Debian's package of that library.`);
-  return libraries;
-}
-
-function packagesOf(paths) {
-  // A package lists each file either with or without /usr, so half of these searches fail.
-  const names = paths.map((path) => realpathSync(path)).flatMap((path) => [path, path.replace(/^\/usr/, "")]);
-  const { stdout } = spawnSync("dpkg-query", ["--search", ...names], { encoding: "utf8" });
-  return new Set(stdout.match(/^\S+(?=: \/)/gm));
+function librariesOf(programs, folder) {
+  const env = { ...process.env, LD_LIBRARY_PATH: folder };
+  const { stdout, stderr } = spawnSync("ldd", programs, { encoding: "utf8", env });
+  const missing = `${stdout}${stderr}`.match(/\S.*not found.*/);
+  if (missing !== null)
+    throw new Error(`Debian's libraries do not suffice: ${missing[0]}. Use an official release of Node.`);
+  return new Set(stdout.match(/\/\S+(?= \(0x)/g));
 }
