@@ -1,5 +1,6 @@
 // Runs the rendered hook against a server that stores objects as Kubernetes does, and enforces the hook's Role.
 import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { createServer } from "node:https";
 import { join } from "node:path";
@@ -61,14 +62,15 @@ async function respond(request: IncomingMessage, stored: Manifests, rules: Manif
 
 /**
  * Runs the hook, which may change `stored`, whose keys are RESOURCE/NAME. `holdfast broker list` prints `brokers`, or
- * fails without them. `imports` is JavaScript that runs before the hook.
+ * fails without them, and `holdfast user list` does the same with `users`. `imports` is JavaScript that runs before the
+ * hook. Returns the other calls of `holdfast user`.
  */
 export async function runHook(
   context: TestContext,
   manifests: Manifests,
   stored: Manifests,
-  { brokers, imports = "" }: { brokers?: object[]; imports?: string } = {},
-): Promise<void> {
+  { brokers, users, imports = "" }: { brokers?: object[]; users?: object[]; imports?: string } = {},
+): Promise<string> {
   const named = (kind: string): Manifests =>
     Object.entries(manifests).find(([key]) => key.startsWith(`${kind}/`) && key.endsWith("-prepare"))?.[1];
   const { key, certificate } = authority.issue("server", ["127.0.0.1"]);
@@ -83,11 +85,14 @@ export async function runHook(
   const cwd = folderWith({
     ...Object.fromEntries(files),
     token: "token",
+    calls: "",
     "ca.crt": authority.certificate,
     "before.mjs": imports,
     holdfast: [
       "#!/bin/sh",
       `[ "$1" = doctor ] && exec "${process.execPath}" "${ROOT}bin/holdfast.js" "$@"`,
+      `[ "$1" = user ] && [ "$2" != list ] && echo "$@" >> calls && exit`,
+      users ? `[ "$1" = user ] && echo '${JSON.stringify(users)}' && exit` : "",
       brokers ? `echo '${JSON.stringify(brokers)}'` : "exit 1",
     ].join("\n"),
   });
@@ -99,4 +104,5 @@ export async function runHook(
     KUBERNETES_SERVICE_PORT: String(await listen(context, server)),
   };
   await promisify(execFile)(process.execPath, ["--import=./before.mjs", "prepare.mjs"], { cwd, env });
+  return readFile(join(cwd, "calls"), "utf8");
 }

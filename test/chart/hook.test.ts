@@ -50,6 +50,35 @@ test("adding a user and a broker keeps the passwords and the authority, even if 
   assert.deepEqual(stored["configmaps/a-holdfast-ca"].data, { "ca.crt": tls["ca.crt"] });
 });
 
+test("removing a user revokes its passwords, so that a rollback does not bring them back", async (context) => {
+  const [both, one] = [["shop", "billing"], ["billing"]].map((users) => ({ auth: { users } }));
+  const [before, after] = [render(both), render(one)];
+  const stored: Manifests = {};
+  await runHook(context, before, stored);
+  const { "shop-password": revoked, ...others } = entriesOf(stored["secrets/a-holdfast-auth"]);
+  Object.assign(stored, installed(before));
+  await assertRefused(context, one, stored, /SCRAM password of shop cannot be revoked/, /skipChecks=\{revocation\}/);
+  const users = [{ user: "shop" }, { user: "billing" }];
+  assert.equal(await runHook(context, after, stored, { users }), "user create --force -- shop\n");
+  await runHook(context, before, Object.assign(stored, installed(after)));
+  const { "shop-password": current, ...kept } = entriesOf(stored["secrets/a-holdfast-auth"]);
+  assert.deepEqual(kept, others);
+  assert.notEqual(current, revoked);
+});
+
+test("a removed user returns only with a new password in a Secret that the chart does not generate", async (context) => {
+  const values = { auth: { existingSecret: "mine", users: ["shop"] } };
+  const [before, after] = [render(values), render({ auth: { existingSecret: "mine" }, skipChecks: ["revocation"] })];
+  const withPassword = (password: string): Manifests => ({
+    "secrets/mine": secret({ "admin-password": "a", "broker-password": "b", "shop-password": password }),
+  });
+  const stored = { ...installed(before), ...withPassword("old") };
+  await runHook(context, after, stored);
+  Object.assign(stored, installed(after));
+  await assertRefused(context, values, stored, /shop-password was revoked.*into the Secret mine/);
+  await runHook(context, before, Object.assign(stored, withPassword("new")));
+});
+
 test("the generated certificate stays until it lacks a name, and a wrong value takes none away", async (context) => {
   const stored: Manifests = {};
   await runHook(context, defaults, stored);

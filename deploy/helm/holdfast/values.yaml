@@ -25,7 +25,7 @@ auth:
   # Without logins, everyone who can connect may do everything.
   enabled: true
   # Names of the applications' users, who log in with SCRAM or PLAIN, and may do what ACLs allow.
-  # To remove one, take it out of this list, upgrade, and run `holdfast user delete`.
+  # An upgrade or rollback that takes one out of this list revokes its password for good.
   users: []
   # A Secret with the keys admin-password, broker-password and USER-password. Default: NAME-auth is generated.
   # Passwords consist of printable ASCII characters, without spaces, double quotes and backslashes.
@@ -82,7 +82,7 @@ networkPolicy:
   # May reach metrics and events, such as your Prometheus.
   monitoring: []
 
-# Checks of the hook to leave out, for an upgrade that repairs a cluster: availability, references.
+# Checks of the hook to leave out, for an upgrade that repairs a cluster: availability, references, revocation.
 skipChecks: []
 
 # The schema registry, on port 8081 of the Service NAME, with the brokers' TLS and logins.

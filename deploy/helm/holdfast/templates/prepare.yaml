@@ -31,7 +31,7 @@ rules:
   {{- if or $release.hasLogins $release.hosts }}
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $name }}-auth, {{ $name }}-metrics, {{ $name }}-tls]
+    resourceNames: [{{ $name }}-auth, {{ $name }}-metrics, {{ $name }}-revoked, {{ $name }}-tls]
     verbs: [get, update]
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-ca], verbs: [get, update] }
   - { apiGroups: [""], resources: [secrets, configmaps], verbs: [create] }

@@ -21,7 +21,7 @@ export async function completeSecrets() {
  * Writes the entries that `generate` returns for the present ones, and returns all entries.
  * @type {(kind: string, name: string, generate: (present: Entries) => Entries | Promise<Entries> | null) => Promise<Entries>}
  */
-async function complete(kind, name, generate) {
+export async function complete(kind, name, generate) {
   const object = await request("GET", pathOf(kind, name));
   const present = entriesOf(object);
   const added = (await generate(present)) ?? {};
@@ -35,6 +35,10 @@ async function complete(kind, name, generate) {
 
 /** @type {(present: Entries, keys: string[]) => Entries} */
 function missingSecrets(present, keys) {
-  const missing = keys.filter((key) => !(key in present));
-  return Object.fromEntries(missing.map((key) => [key, randomBytes(24).toString("hex")]));
+  return newSecrets(keys.filter((key) => !(key in present)));
+}
+
+/** @type {(keys: string[]) => Entries} */
+export function newSecrets(keys) {
+  return Object.fromEntries(keys.map((key) => [key, randomBytes(24).toString("hex")]));
 }

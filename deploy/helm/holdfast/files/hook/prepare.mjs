@@ -3,6 +3,7 @@
 import { completeSecrets } from "./generated-secrets.mjs";
 import { checkReferences } from "./references.mjs";
 import { release } from "./release.mjs";
+import { checkRevoked, removedUsers, revokePlain, revokeScram } from "./removed-users.mjs";
 import { checkAvailability, checkIdentity, checkRemoval, findStatefulSet } from "./rollout.mjs";
 import { checkConfigAndSeed } from "./values.mjs";
 import { checkVolumes, enlargeVolumes } from "./volumes.mjs";
@@ -19,6 +20,7 @@ try {
   const refusals = [
     ...checkConfigAndSeed(),
     ...(await unlessSkipped("references", checkReferences)),
+    ...(await checkRevoked()),
     ...(await checkVolumes(running)),
     ...(running === null ? [] : checkIdentity(running)),
     ...(await unlessSkipped("availability", checkAvailability)),
@@ -26,6 +28,10 @@ try {
   // This check needs the brokers, whose absence would hide the other reasons.
   if (refusals.length === 0 && running !== null) refusals.push(...checkRemoval(running));
   if (refusals.length > 0) throw new Error([...refusals, "Nothing was changed."].join("\n"));
+  const removed = removedUsers(running);
+  const failures = await unlessSkipped("revocation", async () => revokeScram(removed));
+  if (failures.length > 0) throw new Error(failures.join("\n"));
+  await revokePlain(removed);
   await completeSecrets();
   await enlargeVolumes(running);
 } catch (error) {

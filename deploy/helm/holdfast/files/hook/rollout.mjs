@@ -70,7 +70,7 @@ function isReady(pod) {
 }
 
 /**
- * Only a removal needs the brokers, so that any other upgrade can repair a cluster that is down.
+ * Only the removal of a broker or a user needs the brokers, so that any other upgrade can repair a cluster that is down.
  * @type {(running: KubernetesObject) => string[]}
  */
 export function checkRemoval({ spec }) {
