@@ -114,7 +114,9 @@ async function ask(link: BrokerLink, undo: Order, what: string, timeoutMs: numbe
   const response = isKnown ? await link.call(Apis.DescribeCluster, { undo }, timeoutMs) : null;
   if (response !== null && response.errorCode !== ErrorCode.NONE) {
     const { errorCode, errorMessage: message } = response;
-    throw new Failure(`${what}: ${(message || errorMessage(errorCode)).replace(/\.$/, "")}.`, ADVICE[errorCode]);
+    const text = `${what}: ${(message || errorMessage(errorCode)).replace(/\.$/, "")}.`;
+    const failure = new Failure(text, ADVICE[errorCode]);
+    throw errorCode === ErrorCode.POLICY_VIOLATION ? failure.withCode("POLICY_VIOLATION") : failure;
   }
   if (response?.undo == null)
     throw new Failure(`${what}: the broker is Apache Kafka or an earlier release of Holdfast, which keeps nothing.`);

@@ -46,6 +46,7 @@ export interface ResendRequest extends LetterSelection {
   /** Whether to send `value` without a schema. */
   readonly raw?: boolean | undefined;
   readonly overwrite?: boolean;
+  readonly allowNewReaders?: boolean;
   readonly failedAgain?: boolean;
   readonly force?: boolean;
   /** Default: true. */

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { describeAcls, EVERY_ACL } from "../../src/admin/access/acls.ts";
+import { createAcl, describeAcls, EVERY_ACL } from "../../src/admin/access/acls.ts";
 import { describeUsers } from "../../src/admin/access/users.ts";
+import { alterConfigs } from "../../src/admin/configs.ts";
+import { deleteTopicAndWait } from "../../src/admin/topics/topics.ts";
 import { withAdmin } from "../support/cluster.ts";
+import { DeadLetterTopic } from "../support/dead-letters.ts";
 import { Stage } from "./browser.ts";
 import { checkPagesAfterEachTest, expect } from "./fixture.ts";
 import { checkLooks } from "./operations.ts";
@@ -88,4 +91,55 @@ test("an entry that would match nothing is refused with the reason", async () =>
   await create.click();
   await expect(dialog.getByRole("alert")).toContainText("as in User:carl");
   assert.deepEqual(await withAdmin(stage.cluster, (admin) => describeAcls(admin, EVERY_ACL)), []);
+});
+
+test("a resend and a restore that would give records new readers need a consent for that topic", async () => {
+  await withAdmin(stage.cluster, async (admin) => {
+    await alterConfigs(admin, { type: "broker", name: "" }, [{ name: "holdfast.undo.window.ms", value: "3600000" }]);
+    const resource = { resourceType: "topic", resourceName: "open", patternType: "prefixed" } as const;
+    await createAcl(admin, {
+      ...resource,
+      principal: "User:intern",
+      host: "*",
+      operation: "read",
+      permission: "allow",
+    });
+    const wages = await DeadLetterTopic.create(admin, "wages", 1);
+    const open = await DeadLetterTopic.create(admin, "open", 1);
+    await wages.add([{ value: "ann earns 9" }]);
+
+    const page = await stage.visit("topics?topic=wages-dlt&tab=messages");
+    const dialog = page.getByRole("dialog");
+    const consent = dialog.getByLabel("Allow new readers");
+    await page.getByRole("link", { name: "Dead letters" }).click();
+    await page.getByRole("button", { name: "Open 0@0" }).click();
+    await dialog.getByLabel("To topic").selectOption("open");
+    await expect(dialog).toContainText(/let User:intern read open.*select “Allow new readers”/);
+    await consent.check();
+    await dialog.getByRole("button", { name: "Send 1 record" }).click();
+    await dialog.getByText("Sent 1 dead letter to open.").waitFor();
+
+    await deleteTopicAndWait(admin, wages.topic);
+    await stage.visit("undo");
+    const [name, restore] = [
+      dialog.getByLabel("Name of the restored topic"),
+      dialog.getByRole("button", { name: "Restore", exact: true }),
+    ];
+    await page.getByRole("button", { name: "Restore wages-dlt" }).click();
+    await name.fill("open-copy");
+    await expect(consent).toHaveCount(0);
+    await restore.click();
+    await expect(dialog.getByRole("alert")).toContainText(/let User:intern read open-copy.*or allow new readers/);
+    await consent.check();
+    await name.fill("open-other");
+    await expect(consent).toHaveCount(0);
+    await name.fill("open-copy");
+    await restore.click();
+    await expect(dialog).toHaveCount(0);
+    for (const topic of ["open", "open-copy"])
+      assert.deepEqual(
+        (await open.read(topic)).map(({ value }) => value),
+        ["ann earns 9"],
+      );
+  });
 });

@@ -46,8 +46,7 @@ test("advice about dead letters names the dialog's controls", () => {
       "Name it (`topic=NAME` under “Own headers”), or choose a topic under “To topic”.",
     "Compare them, and choose --content origin or --content dead-letter.":
       "Compare them, and choose content from “the origin, without checking” or content from “the dead letter”.",
-    "Change the ACLs, or add --allow-new-readers.":
-      "Change the ACLs, or add `--allow-new-readers` on the command line.",
+    "Change the ACLs, or add --allow-new-readers.": "Change the ACLs, or select “Allow new readers”.",
   };
   assert.deepEqual(Object.keys(cases).map(withControls), Object.values(cases));
 });

@@ -2,9 +2,8 @@ import { describeNewReader } from "../access/new-readers.ts";
 import type { Admin } from "../admin.ts";
 import { isTopicName } from "../topics/topic-spec.ts";
 import { isUnplaced, type Ledger } from "./ledger.ts";
+import { NEW_READERS_ADVICE } from "./reports.ts";
 import type { Restored } from "./restorer.ts";
-
-const FLAG = "--allow-new-readers";
 
 /** Holds back the dead letters whose resend would show a record to a user who may not read it. */
 export class ReaderCheck {
@@ -20,12 +19,12 @@ export class ReaderCheck {
   /** Returns why a record must not be sent; null if it may. */
   async problemOf(restored: Restored): Promise<string | null> {
     const inTarget = await this.newReaderIn(restored.topic, restored);
-    if (inTarget !== null) return `${inTarget} Change the ACLs, choose another topic (--to), or add ${FLAG}.`;
+    if (inTarget !== null) return `${inTarget} Change the ACLs, choose another topic (--to), or ${NEW_READERS_ADVICE}.`;
     const { topic: ledger } = this.ledger;
     if (ledger === undefined || !isUnplaced(restored.letter.context)) return null;
     // A short value can be guessed from its checksum.
     const inLedger = await this.newReaderIn(ledger, restored);
-    return inLedger && `The ledger would get a checksum of it. ${inLedger} Change the ACLs, or add ${FLAG}.`;
+    return inLedger && `The ledger would get a checksum of it. ${inLedger} Change the ACLs, or ${NEW_READERS_ADVICE}.`;
   }
 
   private async newReaderIn(copy: string, { letter, content }: Restored): Promise<string | null> {

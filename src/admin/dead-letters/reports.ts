@@ -8,6 +8,7 @@ export const CONTENT_SOURCES = ["origin", "dead-letter"] as const;
 export type ContentSource = (typeof CONTENT_SOURCES)[number];
 
 /** The end of each reason for holding back a record whose key has changed. */
+export const NEW_READERS_ADVICE = "add --allow-new-readers";
 export const OVERWRITE_ADVICE = "--overwrite sends it anyway.";
 
 export interface LetterPlace {

@@ -90,6 +90,7 @@ async function resendStep(cluster: ServedCluster, request: ResendRequest): Promi
     failedAgain: request.failedAgain === true,
     force: request.force === true,
     overwrite: request.overwrite === true,
+    allowNewReaders: request.allowNewReaders === true,
     onRound(): boolean {
       // The first round reads the ledger and a compacted origin, so a step that ended with it would achieve little.
       deadline ??= target.runtime.wallMs() + STEP_MS;

@@ -24,6 +24,7 @@ interface RestoreBody {
   readonly name: unknown;
   readonly replace: unknown;
   readonly acceptLoss: unknown;
+  readonly allowNewReaders: unknown;
   readonly typed: string;
 }
 
@@ -42,7 +43,7 @@ export function addUndoRoutes(app: Hono, { target, feed }: ServedCluster): void 
     return context.json(report);
   });
   app.post("/api/undo/restore", async (context) => {
-    const { id, name, replace, acceptLoss, typed } = await context.req.json<RestoreBody>();
+    const { id, name, replace, acceptLoss, allowNewReaders, typed } = await context.req.json<RestoreBody>();
     if (typeof name !== "string") throw new FieldFailure("name", "Enter a name for the new topic.");
     const invalid = topicNameError(name);
     if (invalid !== null) throw new FieldFailure("name", invalid);
@@ -56,12 +57,14 @@ export function addUndoRoutes(app: Hono, { target, feed }: ServedCluster): void 
           name,
           replace: replace === true,
           acceptLoss: acceptLoss === true,
+          allowNewReaders: allowNewReaders === true,
           onProgress,
         });
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
         // The original advice names the command's options.
-        throw new Failure(error.message, "The kept data is unchanged, so you can try again.").withCode(error.code);
+        const message = error.message.replace(" with --as, or add --allow-new-readers", ", or allow new readers");
+        throw new Failure(message, "The kept data is unchanged, so you can try again.").withCode(error.code);
       } finally {
         running.delete(entry.id);
       }

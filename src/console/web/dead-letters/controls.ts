@@ -3,6 +3,7 @@
 export const CONTROLS = {
   force: "Send even if sent before",
   overwrite: "Replace newer values of these keys",
+  allowNewReaders: "Allow new readers",
   raw: "Send the text as it is",
   subject: "Subject of the schema",
   to: "To topic",
@@ -18,6 +19,7 @@ const REPLACEMENTS: readonly (readonly [option: RegExp, text: string])[] = [
   [/--record with --force sends a dead letter/g, `If you open the dead letter, ${quoted("force")} sends it`],
   [/--force\b/g, quoted("force")],
   [/--overwrite\b/g, quoted("overwrite")],
+  [/add --allow-new-readers/g, `select ${quoted("allowNewReaders")}`],
   [/--raw\b/g, quoted("raw")],
   [/--schema SUBJECT/g, quoted("subject")],
   [/--content origin/g, `${CONTROLS.content} ${quoted("origin")}`],
@@ -29,7 +31,7 @@ const REPLACEMENTS: readonly (readonly [option: RegExp, text: string])[] = [
   [/with --record/g, "in the list"],
   [/--schema-registry URL/g, "a console that was started with `$&`"],
   // The console has no controls for these.
-  [/--to [^\s,]+|--allow-new-readers|--ledger-prefix( PREFIX)?/g, "`$&` on the command line"],
+  [/--to [^\s,]+|--ledger-prefix( PREFIX)?/g, "`$&` on the command line"],
 ];
 
 /** Returns advice with the console's controls in place of the command's options. */

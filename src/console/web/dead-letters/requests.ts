@@ -55,6 +55,7 @@ export function resendWords(request: ResendRequest): string[] {
     ...(request.raw ? ["--raw"] : []),
     ...(failedAgain ? ["--failed-again"] : []),
     ...(overwrite ? ["--overwrite"] : []),
+    ...(request.allowNewReaders ? ["--allow-new-readers"] : []),
     ...(force ? ["--force"] : []),
   ];
 }

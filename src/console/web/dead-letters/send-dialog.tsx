@@ -4,6 +4,7 @@ import { isLedger } from "../../../admin/dead-letters/ledger-names";
 import {
   CONTENT_SOURCES,
   type ContentSource,
+  NEW_READERS_ADVICE,
   OVERWRITE_ADVICE,
   type ResendReport,
   reportLines,
@@ -38,7 +39,7 @@ const EACH_ORIGIN = "each record's origin";
 export function SendLettersDialog({ selection, letter, children, onSent, onClose }: SendDialogProps) {
   const origin = letter?.context?.origin.topic || EACH_ORIGIN;
   const [to, setTo] = useState(origin);
-  const [flags, setFlags] = useState({ failedAgain: false, force: false, overwrite: false });
+  const [flags, setFlags] = useState({ failedAgain: false, force: false, overwrite: false, allowNewReaders: false });
   const [content, setContent] = useState<ContentSource>();
   const failed = useFailedRecord({ ...selection, content }, letter);
   const [correction, setCorrection] = useState<Correction>({});
@@ -79,6 +80,7 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
   const { sent = 0, alreadySent = 0, failedAgain = 0, problems = [], warnings = [] } = preview.data?.report ?? {};
   const canSend = sent > 0 && !isPreviewing;
   const hasWarning = canSend && warnings.length > 0;
+  const isAdvised = (advice: string): boolean => problems.some(({ reason }) => reason.includes(advice));
   const [toggled, setToggled] = useState("");
   const flag = (name: keyof typeof flags, label: string, isOffered: boolean): ReactNode =>
     isOffered || flags[name] || toggled === name ? (
@@ -105,17 +107,23 @@ export function SendLettersDialog({ selection, letter, children, onSent, onClose
     >
       {letter === undefined ? null : <LetterDetails {...(failed.data ?? letter)} />}
       <fieldset className="form letter-fields" disabled={work.isPending || isDone}>
-        <TopicField label={CONTROLS.to} value={to} topics={targets} onChange={setTo} />
+        <TopicField
+          label={CONTROLS.to}
+          value={to}
+          topics={targets}
+          onChange={(name) => {
+            setTo(name);
+            // Another topic has other readers.
+            setFlags({ ...flags, allowNewReaders: false });
+          }}
+        />
         <ContentField value={content} onChange={setContent} />
         {failed.data === undefined ? null : (
           <CorrectionFields letter={failed.data} correction={correction} onChange={setCorrection} />
         )}
         {flag("failedAgain", "Include the records that failed again", failedAgain > 0)}
-        {flag(
-          "overwrite",
-          CONTROLS.overwrite,
-          problems.some(({ reason }) => reason.includes(OVERWRITE_ADVICE)),
-        )}
+        {flag("overwrite", CONTROLS.overwrite, isAdvised(OVERWRITE_ADVICE))}
+        {flag("allowNewReaders", CONTROLS.allowNewReaders, isAdvised(NEW_READERS_ADVICE))}
         {flag("force", CONTROLS.force, selection.records !== undefined && alreadySent + problems.length > 0)}
       </fieldset>
       <p className="small muted">

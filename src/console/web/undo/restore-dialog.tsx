@@ -1,6 +1,7 @@
 import { useState } from "react";
 import { missingText } from "../../../core/undo/missing";
 import type { KeptEntry, UndoProgress, UndoResult } from "../../shapes";
+import { ApiError } from "../ui/api";
 import { useChange } from "../ui/change";
 import { Equivalent } from "../ui/equivalent";
 import { count, counted, DialogForm, FieldError, findFieldError } from "../ui/parts";
@@ -25,16 +26,21 @@ export function RestoreDialog({ entry, progress, onRestored, onClose }: RestoreD
   const [typed, setTyped] = useState("");
   const [acceptLoss, setAcceptLoss] = useState(false);
   const name = replace ? topic : otherName.trim();
-  const work = useChange(
-    (send) => send<UndoResult>("/api/undo/restore", { id, name, replace, typed, acceptLoss }),
-    onRestored,
-  );
+  // The consent holds only for the name whose readers the refusal has described.
+  const [openedName, setOpenedName] = useState<string | null>(null);
+  const [triedName, setTriedName] = useState<string | null>(null);
+  const allowNewReaders = openedName === name;
+  const work = useChange((send) => {
+    setTriedName(name);
+    return send<UndoResult>("/api/undo/restore", { id, name, replace, typed, acceptLoss, allowNewReaders });
+  }, onRestored);
+  const isRefused = triedName === name && work.error instanceof ApiError && work.error.code === "POLICY_VIOLATION";
   const nameError = findFieldError(work.error, "name");
   return (
     <DialogForm
       title={`Restore ${isDeleted ? "" : "records of "}${topic}`}
       action={replace ? "Replace it" : "Restore"}
-      isDanger={replace}
+      isDanger={replace || allowNewReaders}
       isIncomplete={name === "" || (replace && typed !== topic) || (!isComplete && !acceptLoss)}
       fields={["name"]}
       work={work}
@@ -83,11 +89,22 @@ export function RestoreDialog({ entry, progress, onRestored, onClose }: RestoreD
           Restore what is left, although {missingText(entry.missing)}
         </label>
       )}
+      {isRefused || allowNewReaders ? (
+        <label className="check">
+          <input
+            type="checkbox"
+            checked={allowNewReaders}
+            onChange={({ target }) => setOpenedName(target.checked ? name : null)}
+          />
+          Allow new readers: users who could not read these records may read {name}
+        </label>
+      ) : null}
       <Equivalent
         words={[
           ...["undo", "restore", id],
           ...(replace ? ["--replace"] : name === entry.defaultName ? [] : ["--as", name]),
           ...(acceptLoss ? ["--accept-loss"] : []),
+          ...(allowNewReaders ? ["--allow-new-readers"] : []),
         ]}
       />
       {work.isPending && progress !== null ? <p role="status">{progressText(progress)}</p> : null}
