@@ -12,7 +12,7 @@ import { ProtocolError } from "../../core/protocol/protocol-error.ts";
 import {
   ALLOW_WEAKER_ACCESS,
   compareProtection,
-  undecidedListeners,
+  unrecordedOpenings,
   WEAKER_ACCESS_REMEDY,
 } from "../../core/security/recorded-protection.ts";
 import { salvageMetadata } from "../../core/server/recovery/metadata-salvage.ts";
@@ -169,7 +169,7 @@ function checkProtection(config: NodeConfig, image: MetadataImage, otherLosses: 
   const remedy = isAllowed ? `${ALLOW_WEAKER_ACCESS} allows this.` : WEAKER_ACCESS_REMEDY;
   const advice = "The metadata does not show whether that was so before. Compare with Apache Kafka's config.";
   return [
-    ...[...losses, ...undecidedListeners(config, image), ...otherLosses].map((detail) =>
+    ...[...losses, ...unrecordedOpenings(config, image), ...otherLosses].map((detail) =>
       finding(isAllowed ? "warning" : "obstacle", "access", detail, remedy),
     ),
     ...doubts.map((detail) => finding("warning", "access", detail, advice)),

@@ -11,7 +11,7 @@ import {
   compareProtection,
   compareWithSource,
   type SourceProtection,
-  undecidedListeners,
+  unrecordedOpenings,
 } from "./recorded-protection.ts";
 import { encodeSourceProtection, parseSourceProtection, protectionOf } from "./source-protection.ts";
 
@@ -79,7 +79,7 @@ test("ACLs need an authorizer, and what the metadata cannot show is a doubt", ()
     image,
   );
   assert.deepEqual(losses, []);
-  assert.match(doubts.join(), /without a certificate.*allow\.everyone.*SCRAM users/);
+  assert.match(doubts.join(), /without a certificate.*SCRAM users/);
   assert.deepEqual(compareProtection(configOf("A:SASL_SSL:1", authorizer), image), { losses: [], doubts: [] });
   assert.match(compareProtection(configOf("A:SSL:1", "ssl.client.auth=required"), image).doubts[0], /OpenSSL's rules/);
   const mutual = configOf("A:SASL_SSL:1", "listener.name.a.ssl.client.auth=required");
@@ -88,7 +88,7 @@ test("ACLs need an authorizer, and what the metadata cannot show is a doubt", ()
 
 test("a TLS listener that Apache Kafka had is not opened to everyone by a missing ssl.client.auth", () => {
   const undecided = (before: string, now: string, more = "") =>
-    undecidedListeners(configOf(now, more), imageOf(before)).join();
+    unrecordedOpenings(configOf(now, more), imageOf(before)).join();
   assert.match(undecided("A:SSL:1", "A:SSL:1"), /^The listener A would admit clients .* or to none/);
   assert.match(undecided("A:PLAINTEXT:1 C:SSL:9", "A:PLAINTEXT:1 C:SSL:9"), /^The listener C/);
   assert.match(
@@ -102,6 +102,14 @@ test("a TLS listener that Apache Kafka had is not opened to everyone by a missin
   const authorizer = `authorizer.class.name=${STANDARD_AUTHORIZER}\n`;
   assert.equal(undecided("A:SSL:1", "A:SSL:1", authorizer), "");
   assert.match(undecided("A:SSL:1", "A:SSL:1", `${authorizer}allow.everyone.if.no.acl.found=true`), /^The listener A/);
+});
+
+test("a first start refuses allow.everyone.if.no.acl.found if Apache Kafka had ACLs or logins", () => {
+  const openings = (listeners: string, properties: string, acls = 0): string =>
+    unrecordedOpenings(configOf(listeners, properties), imageOf(listeners, { acls })).join();
+  assert.match(openings("A:PLAINTEXT:1", OPEN, 1), /^allow\.everyone.*do not record/);
+  assert.match(openings("A:SASL_SSL:1", OPEN), /^allow\.everyone/);
+  assert.deepEqual([openings("A:PLAINTEXT:1", OPEN), openings("A:SASL_SSL:1", AUTHORIZER, 1)], ["", ""]);
 });
 
 test("a value that Apache Kafka may have read differently is a doubt, which does not show it", () => {

@@ -50,21 +50,30 @@ export function compareProtection(
   const otherRules = accessRulesOf(config).certificateListeners.map(
     (name) => `The listener ${name} validates certificates by OpenSSL's rules, which admit some that Java rejects.`,
   );
-  const openings = [
-    ...uncheckedListeners(config),
-    ...(image.acls.size > 0 && config.boolean("allow.everyone.if.no.acl.found") ? [OPEN_WITHOUT_ACL] : []),
-  ];
+  const openings = uncheckedListeners(config);
   return {
     losses: [...findLosses(config, image), ...describeJvmRestrictions(config, environment)],
     doubts: [...otherRules, ...openings, ...lockedOutUsers(config, image), ...findOtherReadings(config, environment)],
   };
 }
 
+/** Describes the openings that a first start on Apache Kafka's files refuses, because its metadata cannot show them. */
+export function unrecordedOpenings(config: NodeConfig, image: RecordedProtection): string[] {
+  const former = formerListeners(image.cluster.brokers, config.nodeId);
+  const isOpened = accessRulesOf(config).authorizer === "open" && (image.acls.size > 0 || mayHaveLogins(former));
+  const opening = `${OPEN_WITHOUT_ACL} Apache Kafka's files do not record whether it did that too.`;
+  return [...undecidedListeners(config, image), ...(isOpened ? [opening] : [])];
+}
+
+function mayHaveLogins(listeners: readonly ListenerConfig[]): boolean {
+  return listeners.some(({ securityProtocol: each }) => usesSasl(each) || usesTls(each));
+}
+
 /**
  * Describes the listeners that admit everyone only because `ssl.client.auth` is missing. Apache Kafka's metadata does
  * not show whether its TLS listeners required certificates, so the config of a first start has to say it.
  */
-export function undecidedListeners(config: NodeConfig, { cluster }: RecordedProtection): string[] {
+function undecidedListeners(config: NodeConfig, { cluster }: RecordedProtection): string[] {
   const hasOnlyTls = ({ securityProtocol: each }: ListenerConfig): boolean => usesTls(each) && !usesSasl(each);
   const former = [cluster.brokers, cluster.controllers].flatMap((nodes) => formerListeners(nodes, config.nodeId));
   if (!former.some(hasOnlyTls) || accessRulesOf(config).authorizer === "closed") return [];
@@ -100,7 +109,7 @@ function ruleLosses(config: NodeConfig, source: SourceProtection, former: readon
     losses.push("The source required a login, but no listener of this node does.");
   if (rules === null && former.some(({ securityProtocol: each }) => usesTls(each) && !usesSasl(each)))
     losses.push(...uncheckedListeners(config).map((text) => `${text} ${NOT_RECORDED}`));
-  const hadUsers = rules?.hasLogins ?? former.some(({ securityProtocol: each }) => usesSasl(each) || usesTls(each));
+  const hadUsers = rules?.hasLogins ?? mayHaveLogins(former);
   const isUnclear = rules?.authorizer == null && (hadUsers || acls.size > 0);
   if (isUnclear || rules?.authorizer === "closed") {
     const before = isUnclear ? NOT_RECORDED : "The source admitted only super.users to these.";

@@ -8,7 +8,7 @@ import {
   compareProtection,
   compareWithSource,
   type ProtectionChanges,
-  undecidedListeners,
+  unrecordedOpenings,
   WEAKER_ACCESS_REMEDY,
 } from "../../core/security/recorded-protection.ts";
 import { parseSourceProtection, sourceProtectionPath } from "../../core/security/source-protection.ts";
@@ -53,7 +53,7 @@ export function requireRecordedProtection(
     return;
   }
   const { losses, doubts } = compareProtection(config, image, process.env);
-  const otherLosses = adoption === undefined ? [] : [...undecidedListeners(config, image), ...adoption.lostSettings];
+  const otherLosses = adoption === undefined ? [] : [...unrecordedOpenings(config, image), ...adoption.lostSettings];
   judge(ports, config, { losses: [...losses, ...otherLosses], doubts });
 }
 
