@@ -121,6 +121,11 @@ export const EXTENSIONS: readonly Extension[] = [
   },
   {
     message: "DescribeCluster",
+    fields: ["Request.hiddenOffsetsOf", "Response.hiddenOffsets"],
+    purpose: "whether a group has offsets that the client may not see",
+  },
+  {
+    message: "DescribeCluster",
     fields: ["Request.includeRetention", "Response.retention", "Request.retainedWith", "Response.retained"],
     purpose: "what would expire without the hold on retention, or with other limits",
   },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { onCluster, onTopic, rightText } from "../../src/admin/access/rights.ts";
+import { onCluster, onGroup, onTopic, rightText } from "../../src/admin/access/rights.ts";
 import { commitOffsets } from "../../src/admin/groups/groups.ts";
 import { startMoves } from "../../src/admin/reassignments/execution.ts";
 import { removeThrottles, throttledTopics } from "../../src/admin/reassignments/throttles.ts";
@@ -143,4 +143,24 @@ test("`topic protect`, `undo copies`, `retention` and `prune` need exactly their
     const { code, text } = await target.run(line);
     assert.equal(code, 0, text);
   }
+});
+
+test("`retention show` and `group export` name the right that hides topics, and an export refuses to lack them", async () => {
+  const topics = ["seen", "unseen"];
+  for (const name of topics) await createTopic(target.admin, { name, partitions: 1, replicationFactor: 1 }, {}, false);
+  await commitOffsets(
+    target.admin,
+    "both",
+    topics.map((topic) => ({ topic, partition: 0, before: null, after: 0 })),
+  );
+  const rights = [onGroup("describe", "both"), onTopic("describe", "seen"), onTopic("describe-configs", "seen")];
+  await target.grantOnly([...rights, onCluster("describe"), onCluster("describe-configs")]);
+  assert.match((await target.run("retention show")).text, /incomplete.*topics on which this user lacks Describe/s);
+  const refused = await target.run("group export both");
+  assert.match(refused.stderr, /Group both also has offsets in topics on which this user lacks Describe.*--force/s);
+  assert.deepEqual([refused.code, refused.stdout], [1, ""]);
+  for (const option of ["--force", "--topic seen"])
+    assert.equal((await target.run(`group export both ${option}`)).stdout, "seen,0,0\n");
+  await target.grantOnly([...rights, onTopic("describe", "unseen")]);
+  assert.equal((await target.run("group export both")).stdout, "seen,0,0\nunseen,0,0\n");
 });

@@ -1,9 +1,19 @@
 import { counted } from "../../core/base/text.ts";
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.ts";
+import { Apis } from "../../core/protocol/apis.ts";
+import { ErrorCode } from "../../core/protocol/errors.ts";
 import { Failure } from "../../runtime/failure.ts";
 import type { Admin } from "../admin.ts";
 import { comparePartitions } from "./group-lags.ts";
-import { byPartitionName, expandTopics, groupPositions, planResets, type Reset, type ResetPlan } from "./groups.ts";
+import {
+  byPartitionName,
+  callCoordinator,
+  expandTopics,
+  groupPositions,
+  planResets,
+  type Reset,
+  type ResetPlan,
+} from "./groups.ts";
 import type { SavedOffset } from "./offsets-file.ts";
 
 const NAMED_PARTITIONS = 10;
@@ -13,7 +23,7 @@ type Scope = readonly { readonly topic: string; readonly partitions: readonly nu
 
 /**
  * Returns a group's committed offsets within `scope`, and tells `onNote` of progress that they cannot express.
- * Throws a `Failure` if there are none.
+ * Throws a `Failure` if there are none, or if some are hidden and there is no `onNote`.
  */
 export async function exportOffsets(
   admin: Admin,
@@ -22,6 +32,11 @@ export async function exportOffsets(
   onNote?: (text: string) => void,
 ): Promise<SavedOffset[]> {
   const positions = [...(await groupPositions(admin, group))].sort(comparePartitions);
+  if (scope === null && (await hasHiddenOffsets(admin, group))) {
+    const text = `Group ${group} also has offsets in topics on which this user lacks Describe.`;
+    if (onNote === undefined || positions.length === 0) throw new Failure(text, "Ask for that right.");
+    onNote(text);
+  }
   if (positions.length === 0)
     throw new Failure(`Group ${group} has no committed offsets.`, "`holdfast group list` shows all groups.");
   return within(scope, positions).map(({ topic, partition, committed: offset, finishedAhead }) => {
@@ -30,6 +45,15 @@ export async function exportOffsets(
         `Group ${group} has finished up to ${counted(finishedAhead, "record")} of ${nameOf({ topic, partition })} from offset ${offset} on, which a reset to that offset delivers again.`,
       );
     return { topic, partition, offset };
+  });
+}
+
+/** Returns false if the coordinator does not tell, like Apache Kafka. */
+function hasHiddenOffsets(admin: Admin, groupId: string): Promise<boolean> {
+  return callCoordinator(admin, groupId, async (link) => {
+    if ((link.versionOf(Apis.DescribeCluster) ?? 0) < 2) return { errorCode: ErrorCode.NONE, result: false };
+    const { errorCode, hiddenOffsets } = await link.call(Apis.DescribeCluster, { hiddenOffsetsOf: { groupId } });
+    return { errorCode, result: hiddenOffsets?.exist === true };
   });
 }
 

@@ -127,7 +127,7 @@ export async function reportRetention(admin: Admin): Promise<RetentionReport> {
         .flatMap(({ groups }) => groups.map(({ groupId: group, offsets }) => ({ group, offsets })))
         .sort((a, b) => (a.group < b.group ? -1 : 1)),
       unknown: all.some(({ hidesTopics }) => hidesTopics)
-        ? ["the topics that this user may not describe", ...pending]
+        ? ["the topics on which this user lacks Describe", ...pending]
         : pending,
       untiered: [...new Set(offloaded.map(({ topic }) => topic))]
         .filter((topic) => limits.of(topic, TIERING).some(({ value }) => value === "false"))

@@ -112,11 +112,11 @@ Examples:
       .argument("<group>", "name of the group", nonEmptyName("group")),
   )
     .option("--topic <topic>", "only TOPIC or TOPIC:0,1; repeatable", each(checkTopicOption), [])
-    .option("--force", "export a share group although it has finished records behind these offsets")
-    .addHelpText(
-      "after",
-      "\nBrokers hide the offsets of topics that you may not describe.\n\nExample:\n  holdfast group export billing > billing.csv",
+    .option(
+      "--force",
+      "export although this user may not see all offsets, or a share group has finished records behind them",
     )
+    .addHelpText("after", "\nExample:\n  holdfast group export billing > billing.csv")
     .action(printOffsets);
   addPrune(group, "group");
   return group;

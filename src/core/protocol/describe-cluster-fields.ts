@@ -35,6 +35,8 @@ export const OWN_REQUEST_FIELDS = {
     source: string("2+"),
     copy: string("2+"),
   }),
+  /** A group that this broker coordinates. */
+  hiddenOffsetsOf: struct("2+", { nullable: "2+", default: null, tag: 10_048 }).of({ groupId: string("2+") }),
   /** Whether the node times a write, a sync and a read in each of its directories. */
   probeDisks: bool("2+", { tag: 10_010 }),
   listIdleGroups: struct("2+", { nullable: "2+", default: null, tag: 10_070 }).of(IDLE_FILTER),
@@ -59,6 +61,8 @@ export const OWN_RESPONSE_FIELDS = {
   newReader: struct("2+", { nullable: "2+", default: null, tag: 10_047 }).of({
     name: string("2+", { nullable: "2+", default: null }),
   }),
+  /** Whether the group has offsets in topics that the client may not describe. */
+  hiddenOffsets: struct("2+", { nullable: "2+", default: null, tag: 10_048 }).of({ exist: bool("2+") }),
   /** The ids that an idle filter has selected, and the number of partitions of their topic. */
   idle: struct("2+", { nullable: "2+", default: null, tag: 10_070 }).of({
     partitionCount: int32("2+"),

@@ -222,6 +222,7 @@ export const API_RULES = {
     restoreAs: inHandler(["Create Cluster", "Create Topic"], "the target of an undo"),
     newReaders: inHandler("Alter Cluster", "an undo that allows new readers"),
     compared: inHandler("Describe Topic", "to compare the readers of two topics"),
+    exported: inHandler("Describe Group", "to learn whether an export lacks offsets"),
     restoredGroups: perResource("Describe Group", "to see it in the result of an undo"),
     purge: inHandler(["Delete Cluster", "Delete Topic"], "to restore, replace or purge it in an undo"),
     kept: inHandler("ClusterAction Cluster", "nodes that carry out an undo"),

@@ -207,6 +207,7 @@ const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULE
     restoreAs: replaceOrders(),
     newReaders: replaceOrders(true),
     compared: { body: { newReaderOf: { source: "orders", copy: "orders" } }, lacksOtherRights: true },
+    exported: { body: { hiddenOffsetsOf: { groupId: "billing" } }, lacksOtherRights: true },
     purge: replaceOrders(),
     kept: { body: { listKept: {} } },
     operations: {

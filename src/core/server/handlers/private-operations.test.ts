@@ -10,8 +10,8 @@ import { FrontBench } from "../front/front.test.support.ts";
 import { PRIVATE_OPERATIONS } from "./private-operations.ts";
 
 type Role = keyof typeof PRIVATE_OPERATIONS;
-/** An operation on a topic, or else on the cluster. */
-type Right = readonly [keyof typeof AclOperation, string?];
+/** An operation on a topic or group, or else on the cluster. */
+type Right = readonly [keyof typeof AclOperation, string?, "group"?];
 
 interface Case {
   /** Value of the operation's field. An object also gets the id of the topic "orders". */
@@ -40,6 +40,12 @@ const CASES: Readonly<Record<string, Case>> = {
       ["describe", "copy"],
     ],
     answer: /"newReader":\{/,
+  },
+  hiddenOffsetsOf: {
+    order: { groupId: "billing" },
+    rights: [["describe", "billing", "group"]],
+    // The bench has no coordinator, so the answer is NOT_COORDINATOR.
+    answer: /"errorCode":16/,
   },
   backup: { rights: NODE, answer: /"isCommitting"/ },
   listIdleGroups: { rights: [["describe"]], answer: /"partitionCount"/ },
@@ -82,9 +88,9 @@ const CASES: Readonly<Record<string, Case>> = {
 
 const [CLIENT, BROKER] = ["10.0.0.9", "10.0.0.1"];
 
-function grant([operation, topic]: Right, host: string): Acl {
+function grant([operation, topic, type]: Right, host: string): Acl {
   return {
-    resourceType: topic === undefined ? AclResource.cluster : AclResource.topic,
+    resourceType: topic === undefined ? AclResource.cluster : AclResource[type ?? "topic"],
     resourceName: topic ?? CLUSTER_NAME,
     patternType: AclPattern.literal,
     principal: "User:ANONYMOUS",
@@ -140,7 +146,11 @@ for (const role of ["broker", "controller"] as const) {
         );
         assert.deepEqual(
           [errorName(denied.response.errorCode), denied.audited, denied.hasChanged],
-          [`${right[1] === undefined ? "CLUSTER" : "TOPIC"}_AUTHORIZATION_FAILED`, ["denied"], false],
+          [
+            `${right[1] === undefined ? "CLUSTER" : (right[2] ?? "topic").toUpperCase()}_AUTHORIZATION_FAILED`,
+            ["denied"],
+            false,
+          ],
         );
         assert.doesNotMatch(JSON.stringify(denied.response), answer);
       }

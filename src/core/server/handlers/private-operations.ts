@@ -21,6 +21,7 @@ import type { BrokerScope, ControllerScope, ServerScope } from "../front/scope.t
 import { respondWithApplications, respondWithBounds } from "./applications.ts";
 import { respondToBackup } from "./backup-state.ts";
 import { respondWithClients } from "./connected-clients.ts";
+import { respondWithHiddenOffsets } from "./hidden-offsets.ts";
 import { respondWithHttpPort } from "./http-port.ts";
 import { listIdleGroups, listIdleTransactions, pruneTransactions } from "./idle-state.ts";
 import { respondWithNewReader } from "./new-readers.ts";
@@ -47,7 +48,7 @@ interface Declaration<S, F extends PrivateField> {
   readonly field: F;
   /** Value that `undo.action` must have. */
   readonly action?: string;
-  /** A rule for the cluster, or a function that returns rules with the topic of each. The client must meet all. */
+  /** A rule for the cluster, or a function that returns rules with the resource of each. The client must meet all. */
   readonly needs: Rule | ((call: PrivateCall<S, F>) => readonly (readonly [Rule, string])[]);
   /** Describes the change for the audit log. A step between nodes is audited by the broker that the client called. */
   readonly audit?: (call: PrivateCall<S, F>) => Omit<Change, "errorCode">;
@@ -88,6 +89,11 @@ export const PRIVATE_OPERATIONS: {
         [RULES.compared, order.copy],
       ],
       handle: respondWithNewReader,
+    },
+    {
+      field: "hiddenOffsetsOf",
+      needs: ({ order }) => [[RULES.exported, order.groupId]],
+      handle: respondWithHiddenOffsets,
     },
     { field: "backup", needs: RULES.backup, handle: respondToBackup },
     { field: "listIdleGroups", needs: RULES.idle, handle: listIdleGroups },
@@ -189,7 +195,7 @@ export function servePrivately<S extends ServerScope>(
 function demand({ request, scope }: PrivateCall<ServerScope, PrivateField>, rule: Rule, topic: string): void {
   if (authorize(request, scope, rule, topic)) return;
   const [operation, type] = rule.rights[rule.rights.length - 1].name.split(" ");
-  const resource = type === "Cluster" ? "cluster" : `topic ${topic.slice(0, MAX_NAME_CHARS)}`;
+  const resource = type === "Cluster" ? "cluster" : `${type.toLowerCase()} ${topic.slice(0, MAX_NAME_CHARS)}`;
   throw new UndoError(`this needs the right ${operation} on the ${resource}`, rule.errorCode);
 }
 
