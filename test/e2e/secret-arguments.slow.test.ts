@@ -28,6 +28,23 @@ test("neither a running cluster's arguments nor its browser's have a lasting sec
   assert.deepEqual([await visit(), await visit()], [303, 401]);
 });
 
+test("on macOS, where the console cannot tell who has opened a link, no program gets it as an argument", {
+  skip: process.platform !== "linux" && "it needs the emulator",
+}, async (context) => {
+  const calls = join(shell.scratch, "calls");
+  writeFileSync(calls, "");
+  for (const name of ["open", "osascript"])
+    writeFileSync(join(shell.scratch, name), `#!/bin/sh\necho "${name} $* <$(cat)>" > ${calls}\n`, { mode: 0o755 });
+  const up = shell.start("up --json --any-port --brokers 1 --secure --open".split(" "), "", {
+    PATH: `${shell.scratch}:${process.env.PATH}`,
+    EMULATE: "darwin",
+    NODE_OPTIONS: `--require ${JSON.stringify(join(import.meta.dirname, "../platform/emulator.cjs"))}`,
+  });
+  context.after(() => shell.stop(up));
+  await until("the browser has started", 60_000, async () => readFileSync(calls, "utf8").endsWith("\n"));
+  assert.match(readFileSync(calls, "utf8"), /^osascript - <open location "http:\S+\?ticket=\S+">\n$/);
+});
+
 test("--add-scram reads a password from a file, which must have one", () => {
   const file = join(shell.scratch, "password");
   const parse = (more: string) => parseScramArguments([`SCRAM-SHA-256=[name=ann,salt=AAAA,${more}]`]);

@@ -126,7 +126,14 @@ export async function openInBrowser(url: string): Promise<void> {
   const { spawn } = await import("node:child_process");
   const { oneTimeUrl } = await import("../../console/server/token-secrets.ts");
   const opener = process.platform === "darwin" ? "open" : process.platform === "win32" ? "explorer" : "xdg-open";
-  const child = spawn(opener, [oneTimeUrl(url)], { detached: true, stdio: "ignore" });
+  const link = oneTimeUrl(url);
+  // On macOS, the console cannot tell whether another user was faster, so a link with a ticket must not be an argument.
+  const child =
+    process.platform === "darwin" && link !== url
+      ? spawn("osascript", ["-"], { detached: true, stdio: ["pipe", "ignore", "ignore"] })
+      : spawn(opener, [link], { detached: true, stdio: "ignore" });
+  // If the program is missing, the child's own error says so.
+  child.stdin?.on("error", () => undefined).end(`open location ${JSON.stringify(link)}`);
   child.on("error", (error) => note(`Could not open the browser: ${messageOf(error)}. The console is at ${url}`));
   child.unref();
 }
