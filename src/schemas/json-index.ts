@@ -45,6 +45,13 @@ export function indexOfTree(value: Json): JsonIndex {
   return index;
 }
 
+/** Like `indexOfTree`, for the arguments of `addObject`. */
+export function indexOfObject(names: readonly string[], values: readonly (Json | undefined)[]): JsonIndex {
+  const index = new JsonIndex(scannerFor(0), null);
+  index.addObject(names, values);
+  return index;
+}
+
 function scannerFor(size: number): JsonScanner {
   sharedScanner ??= new JsonScanner(SHARED_BYTES);
   return size <= SHARED_BYTES ? sharedScanner : new JsonScanner(size);
@@ -61,9 +68,9 @@ export class JsonIndex {
   private readonly scanner: JsonScanner;
   private readonly codes: Uint8Array;
   private cells: Int32Array;
-  /** The first node that is not in the text, and the values of the nodes from there on. */
+  /** The first node that is not in the text, and the values of the nodes from there on, as far as they are built. */
   private readonly firstAdded: Node;
-  private readonly added: Json[] = [];
+  private readonly added: (Json | undefined)[] = [];
   /** All bytes as Latin-1 once a value is needed, because slicing a string costs far less than decoding one. */
   private characters = "";
 
@@ -187,7 +194,8 @@ export class JsonIndex {
 
   /** Builds a value with the digits of its numbers and the order of its keys. */
   tree(node: Node): Json {
-    if (node >= this.firstAdded) return this.addedAt(node);
+    const known = node >= this.firstAdded ? this.addedAt(node) : undefined;
+    if (known !== undefined) return known;
     const type = this.typeOf(node);
     if (type === TYPE.array) return this.children(node).map((each) => this.tree(each));
     if (type !== TYPE.object) return this.simple(node) as Json;
@@ -196,30 +204,47 @@ export class JsonIndex {
 
   /** Returns a new node for a value that is not in the text, such as a field's default. */
   add(value: Json): Node {
+    if (typeof value === "string") return this.addNode(TYPE.string, value.length, value);
+    if (value === null || typeof value === "boolean")
+      return this.addNode(value === null ? TYPE.null : TYPE.boolean, 0, value);
+    if (value instanceof JsonNumber) return this.addNode(TYPE.number, value.text.length, value);
+    if (value instanceof Map) return this.addObject([...value.keys()], [...value.values()], value);
+    const array = this.addNode(TYPE.array, 0, value);
+    this.link(
+      array,
+      value.map((each) => this.add(each)),
+    );
+    return array;
+  }
+
+  /** Like `add`, for an object with different names. It lacks the names whose value is undefined. */
+  addObject(names: readonly string[], values: readonly (Json | undefined)[], tree?: Json): Node {
+    const object = this.addNode(TYPE.object, 0, tree);
+    let count = 0;
+    for (let at = 0, link = object + FROM; at < names.length; at++) {
+      const value = values[at];
+      if (value === undefined) continue;
+      const name = this.addNode(TYPE.string, names[at].length, names[at]);
+      this.add(value);
+      this.cells[link] = name;
+      link = name + NEXT;
+      count++;
+    }
+    this.cells[object + TO] = count;
+    return object;
+  }
+
+  private addNode(type: number, length: number, value: Json | undefined): Node {
     const { scanner } = this;
     const node = scanner.used;
-    const text = value instanceof JsonNumber ? value.text : typeof value === "string" ? value : "";
-    scanner.add(typeOfTree(value) | ADDED, NONE, text.length + 2);
+    scanner.add(type | ADDED, NONE, length + 2);
     this.cells = scanner.cells;
-    this.size += text.length;
+    this.size += length;
     this.added.push(value);
-    if (Array.isArray(value))
-      this.link(
-        node,
-        value.map((each) => this.add(each)),
-      );
-    else if (value instanceof Map) {
-      const names: Node[] = [];
-      for (const [name, each] of value) {
-        names.push(this.add(name));
-        this.add(each);
-      }
-      this.link(node, names);
-    }
     return node;
   }
 
-  private addedAt(node: Node): Json {
+  private addedAt(node: Node): Json | undefined {
     return this.added[(node - this.firstAdded) / CELLS];
   }
 
@@ -254,11 +279,4 @@ export class JsonIndex {
     }
     return earliest === NONE ? null : this.string(earliest);
   }
-}
-
-function typeOfTree(value: Json): number {
-  if (typeof value === "string") return TYPE.string;
-  if (typeof value === "boolean") return TYPE.boolean;
-  if (value === null) return TYPE.null;
-  return value instanceof JsonNumber ? TYPE.number : Array.isArray(value) ? TYPE.array : TYPE.object;
 }

@@ -1,6 +1,5 @@
 import { toJsonBytes } from "./json-bytes.ts";
-import { indexOfText, indexOfTree, type JsonIndex } from "./json-index.ts";
-import type { Json } from "./json-tree.ts";
+import { indexOfText, type JsonIndex } from "./json-index.ts";
 import { SchemaError } from "./limits.ts";
 import { EncodingError } from "./typed-value.ts";
 
@@ -9,12 +8,12 @@ export class JsonInput {
   /** The first name that `index` found twice in one object; null if there is none. */
   repeatedName: string | null = null;
   private source: Uint8Array | (() => string);
-  private readonly tree: Json | undefined;
+  private readonly makeIndex: (() => JsonIndex) | undefined;
 
-  /** Bytes must be valid UTF-8. A caller that has the tree passes it too, with a function that prints the text on demand. */
-  constructor(text: string | Uint8Array | (() => string), tree?: Json) {
+  /** Bytes must be valid UTF-8. A caller that has the values passes functions that print and index them on demand. */
+  constructor(text: string | Uint8Array | (() => string), makeIndex?: () => JsonIndex) {
     this.source = typeof text === "string" ? toJsonBytes(text) : text;
-    this.tree = tree;
+    this.makeIndex = makeIndex;
   }
 
   /** The text in UTF-8. */
@@ -25,7 +24,7 @@ export class JsonInput {
 
   /** Throws an `EncodingError` if the text is invalid or exceeds a limit. */
   index(): JsonIndex {
-    if (this.tree !== undefined) return indexOfTree(this.tree);
+    if (this.makeIndex !== undefined) return this.makeIndex();
     try {
       const index = indexOfText(this.bytes);
       this.repeatedName = index.repeatedName;

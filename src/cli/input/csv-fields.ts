@@ -1,7 +1,8 @@
 import { ExitCode, Failure } from "../../runtime/failure.ts";
+import { indexOfObject } from "../../schemas/json-index.ts";
 import { JsonInput } from "../../schemas/json-input.ts";
 import { isJson } from "../../schemas/json-text.ts";
-import type { JsonObject } from "../../schemas/json-tree.ts";
+import type { Json } from "../../schemas/json-tree.ts";
 import type { FieldOutline, Outline } from "../../schemas/outline.ts";
 import type { HeaderClues } from "./csv-layout.ts";
 import { CsvNumbers, type DecimalMark } from "./csv-numbers.ts";
@@ -51,6 +52,7 @@ interface Column {
 /** Converts the rows of a table to the JSON that a schema expects. */
 export class CsvFields {
   private readonly columns: readonly Column[];
+  private readonly fieldNames: readonly string[];
   private readonly quotesNumbers: boolean;
   private readonly numbers: CsvNumbers;
   private readonly times: CsvTimes;
@@ -61,6 +63,7 @@ export class CsvFields {
   /** Throws a `Failure` if the columns do not fit the fields. A name is null if its column is skipped. */
   constructor(names: readonly (string | null)[], outline: Outline, context: TableContext) {
     this.columns = fieldsOf(names, outline, context).flatMap((field, at) => (field ? columnOf(field, at) : []));
+    this.fieldNames = this.columns.map(({ field }) => field.name);
     this.onNote = context.onNote;
     this.quotesNumbers = outline.takesQuotedNumbers;
     // Where the comma is the decimal mark, spreadsheets use another separator.
@@ -71,14 +74,11 @@ export class CsvFields {
 
   /** Throws a `Failure` if a cell is ambiguous. An invalid cell stays a string, which the schema then rejects. */
   toJson(cells: readonly string[]): JsonInput {
-    const members = new Map<string, CellValue>();
-    let needsParsing = false;
-    for (const column of this.columns) {
-      const value = this.convert(cells[column.at], column);
-      if (value !== undefined) members.set(column.field.name, value);
-      needsParsing ||= isWritten(value);
-    }
-    return new JsonInput(() => printMembers(members), needsParsing ? undefined : (members as JsonObject));
+    const { fieldNames } = this;
+    const values: (CellValue | undefined)[] = [];
+    for (const column of this.columns) values.push(this.convert(cells[column.at], column));
+    const makeIndex = values.some(isWritten) ? undefined : () => indexOfObject(fieldNames, values as Json[]);
+    return new JsonInput(() => printMembers(fieldNames, values), makeIndex);
   }
 
   private noteOnce(subject: string, text: string): void {
@@ -120,10 +120,11 @@ function isWritten(value: CellValue | undefined): value is Written {
   return typeof value === "object" && value !== null;
 }
 
-function printMembers(members: ReadonlyMap<string, CellValue>): string {
+function printMembers(names: readonly string[], values: readonly (CellValue | undefined)[]): string {
   let json = "";
-  for (const [name, value] of members)
-    json += `${json === "" ? "" : ","}${JSON.stringify(name)}:${isWritten(value) ? value.json : JSON.stringify(value)}`;
+  for (const [at, value] of values.entries())
+    if (value !== undefined)
+      json += `${json === "" ? "" : ","}${JSON.stringify(names[at])}:${isWritten(value) ? value.json : JSON.stringify(value)}`;
   return `{${json}}`;
 }
 

@@ -172,7 +172,8 @@ class Columns {
 
   private toRecord(cells: readonly string[], names: readonly string[]): JsonRecord {
     const { keyIndex, format } = this;
-    if (cells.length < names.length || cells.findLastIndex((cell) => cell.trim() !== "") >= names.length) {
+    const hasMore = cells.length > names.length && cells.slice(names.length).some((cell) => cell.trim() !== "");
+    if (cells.length < names.length || hasMore) {
       const separator = separatorName(this.layout.separator);
       throw new Failure(
         `this row has ${cells.length === 1 ? "1 cell" : `${cells.length} cells`}, but the header in line ${this.layout.headerLine} has ${names.length}: ${abbreviate(cells.join(this.layout.separator))}`,
