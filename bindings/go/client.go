@@ -33,20 +33,27 @@ func (c Client) ConfigureGroup(group string, configs map[string]string) {
 // Produce writes records with acks=all, and returns their positions in the same order.
 func (c Client) Produce(topic string, records ...NewRecord) []Position {
 	c.t.Helper()
-	return must[[]Position](c.remote, "produce", Fields{"topic": topic, "records": encodeRecords(records)})
+	return c.produce(topic, nil, records, nil)
 }
 
 // ProduceWith is Produce with the options "transaction" ("commit" or "abort"), "schema" and "keySchema".
 func (c Client) ProduceWith(topic string, options Fields, records ...NewRecord) []Position {
 	c.t.Helper()
-	params := merged(options, Fields{"topic": topic, "records": encodeRecords(records)})
-	return must[[]Position](c.remote, "produce", params)
+	return c.produce(topic, options, records, nil)
 }
 
 // ProduceWithHeaders writes one record and appends these headers, whose keys may repeat, to its own.
 func (c Client) ProduceWithHeaders(topic string, record NewRecord, headers ...Header) Position {
 	c.t.Helper()
-	return must[[]Position](c.remote, "produce", Fields{"topic": topic, "records": []Fields{record.encode(headers)}})[0]
+	return c.produce(topic, nil, []NewRecord{record}, headers)[0]
+}
+
+func (c Client) produce(topic string, options Fields, records []NewRecord, headers []Header) []Position {
+	c.t.Helper()
+	packed, err := packRecords(records, headers)
+	c.check(err)
+	params := merged(options, Fields{"topic": topic, "records": packed, "packed": "attached"})
+	return must[packedRecords](c.remote, "produce", params).positions()
 }
 
 // Records returns the records of a topic, ordered by partition and offset.
@@ -68,7 +75,7 @@ func (c Client) RecordsWithHeaders(topic string, options ...Fields) []RecordWith
 
 func (c Client) packedRecords(topic string, options []Fields) packedRecords {
 	c.t.Helper()
-	return must[packedRecords](c.remote, "records", merged(Fields{"topic": topic, "packed": true}, merged(options...)))
+	return must[packedRecords](c.remote, "records", merged(Fields{"topic": topic, "packed": "attached"}, merged(options...)))
 }
 
 // WaitForRecord waits for the first record that where accepts, or for any record if where is nil.
@@ -76,7 +83,7 @@ func (c Client) packedRecords(topic string, options []Fields) packedRecords {
 func (c Client) WaitForRecord(topic string, where func(Record) bool, options ...Fields) Record {
 	c.t.Helper()
 	var found packedRecords
-	params := Fields{"event": "record", "topic": topic, "where": whereParam(where), "packed": true}
+	params := Fields{"event": "record", "topic": topic, "where": whereParam(where), "packed": "attached"}
 	c.check(c.call(c.ctx, "waitFor", merged(params, merged(options...)), &found, where))
 	return found.records()[0]
 }
@@ -85,7 +92,7 @@ func (c Client) WaitForRecord(topic string, where func(Record) bool, options ...
 func (c Client) WaitForRecords(topic string, count int, where func(Record) bool, options ...Fields) []Record {
 	c.t.Helper()
 	var found packedRecords
-	params := Fields{"event": "records", "topic": topic, "count": count, "where": whereParam(where), "packed": true}
+	params := Fields{"event": "records", "topic": topic, "count": count, "where": whereParam(where), "packed": "attached"}
 	c.check(c.call(c.ctx, "waitFor", merged(params, merged(options...)), &found, where))
 	return found.records()
 }

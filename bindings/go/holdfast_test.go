@@ -45,8 +45,9 @@ func contains(got, want any) bool {
 
 func TestExampleExchanges(t *testing.T) {
 	var exchanges []struct {
-		Method, Error  string
-		Params, Result any
+		Method, Error string
+		Params        Fields
+		Result        any
 	}
 	text, err := os.ReadFile("../exchanges.json")
 	equal(t, err, nil)
@@ -124,7 +125,7 @@ func TestSeededCluster(t *testing.T) {
 		equal(t, string(cluster.WaitForRecord("customers", nil).Value), "Alice")
 	})
 	t.Run("calls fail when the child dies", func(t *testing.T) {
-		wait := Fields{"target": shared.handle, "event": "record", "topic": "customers", "where": "batch", "packed": true, "timeoutMs": 120_000}
+		wait := Fields{"target": shared.handle, "event": "record", "topic": "customers", "where": "batch", "packed": "attached", "timeoutMs": 120_000}
 		kill := func(Record) bool { return shared.process.child.Process.Kill() != nil }
 		equal(t, codeOf(shared.process.call(context.Background(), "waitFor", wait, nil, kill)), "EXITED")
 		equal(t, codeOf(shared.Call("now", nil, nil)), "EXITED")
@@ -145,6 +146,19 @@ func TestClusterOutsideATest(t *testing.T) {
 	equal(t, record.HeaderList, headers)
 	equal(t, strings.Count(fmt.Sprint(record), "hop"), 2)
 	equal(t, record.Headers, map[string][]byte{"hop": []byte("two"), "none": nil})
+
+	for name, invalid := range map[string]NewRecord{"partition": {Partition: new(-1)}, "timestamp": {Timestamp: time.UnixMilli(-1)}} {
+		func() {
+			defer func() { equal(t, strings.Contains(fmt.Sprint(recover()), "`records[1]."+name+"` is -1"), true) }()
+			shared.Produce("t", Text("b"), invalid)
+		}()
+	}
+	equal(t, cluster.Produce("t"), []Position{})
+	cluster.CreateTopic(Topic{Name: "u:2"})
+	at := time.UnixMilli(time.Now().UnixMilli())
+	large := NewRecord{Key: []byte{}, Value: []byte(strings.Repeat("\n#1\n", 50_000)), Partition: new(1), Timestamp: at}
+	equal(t, cluster.Produce("u", large, NewRecord{}, large), []Position{{1, 0}, {0, 0}, {1, 1}})
+	equal(t, cluster.Records("u")[2], Record{Position{1, 1}, "u", at, large.Key, large.Value, map[string][]byte{}, "", ""})
 
 	func() {
 		defer func() { equal(t, errors.Is(recover().(error), context.Canceled), true) }()

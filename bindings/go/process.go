@@ -10,6 +10,8 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,6 +23,9 @@ const (
 	maxLogBytes     = 4096
 	warningPrefix   = "holdfast: warning: "
 )
+
+// announcement matches the line that precedes the bytes that are attached to a message.
+var announcement = regexp.MustCompile(`^#(\d{1,10})\n$`)
 
 // Error is a failed call.
 type Error struct {
@@ -37,7 +42,6 @@ type message struct {
 	Method string
 	Params struct {
 		Request json.RawMessage
-		Packed  packedRecords
 		Needed  int
 	}
 	Result json.RawMessage
@@ -45,6 +49,16 @@ type message struct {
 		Message string
 		Data    struct{ Code string }
 	}
+	attached packedRecords
+}
+
+// decode stores a response's result, or the bytes that are attached in its place.
+func (m message) decode(result any) error {
+	if packed, ok := result.(*packedRecords); ok {
+		*packed = m.attached
+		return nil
+	}
+	return json.Unmarshal(m.Result, result)
 }
 
 // verdicts tests a request's records until enough of them match, or the wait has ended.
@@ -54,7 +68,7 @@ func (m message) verdicts(ctx context.Context, where func(Record) bool, inbox ch
 	}
 	var verdicts []bool
 	needed := m.Params.Needed
-	for record := range m.Params.Packed.all() {
+	for record := range m.attached.all() {
 		matches := where(record)
 		verdicts = append(verdicts, matches)
 		if matches {
@@ -71,6 +85,7 @@ func (m message) verdicts(ctx context.Context, where func(Record) bool, inbox ch
 type process struct {
 	child   *exec.Cmd
 	input   io.WriteCloser
+	writing sync.Mutex
 	log     logTail
 	lastID  atomic.Int64
 	inboxes sync.Map
@@ -105,11 +120,11 @@ func startProcess() (*process, error) {
 
 func (p *process) read(output *bufio.Reader) {
 	for {
-		line, err := output.ReadBytes('\n')
+		line, attached, err := readFrame(output)
 		if err != nil {
 			break
 		}
-		var m message
+		m := message{attached: attached}
 		if json.Unmarshal(line, &m) != nil {
 			_, _ = p.log.Write(line)
 			continue
@@ -130,8 +145,33 @@ func (p *process) read(output *bufio.Reader) {
 	close(p.ended)
 }
 
+// readFrame returns the next line, and the bytes that are attached to it, if any.
+func readFrame(output *bufio.Reader) (line, attached []byte, err error) {
+	line, err = output.ReadBytes('\n')
+	if match := announcement.FindSubmatch(line); match != nil {
+		size, _ := strconv.Atoi(string(match[1])) // It has only digits.
+		attached = make([]byte, size)
+		if _, err = io.ReadFull(output, attached); err == nil {
+			line, err = output.ReadBytes('\n')
+		}
+	}
+	return line, attached, err
+}
+
+// writeFrame ignores errors, because the reader reports why the pipe is broken.
+func (p *process) writeFrame(line, attached []byte) {
+	p.writing.Lock()
+	defer p.writing.Unlock()
+	if attached != nil {
+		_, _ = fmt.Fprintf(p.input, "#%d\n", len(attached))
+		_, _ = p.input.Write(attached)
+	}
+	_, _ = p.input.Write(append(line, '\n'))
+}
+
 // call decodes the response into result, unless that is nil. It runs where in the calling goroutine.
-func (p *process) call(ctx context.Context, method string, params, result any, where func(Record) bool) error {
+// Records in params are attached to the request if they are packed.
+func (p *process) call(ctx context.Context, method string, params Fields, result any, where func(Record) bool) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("holdfast: %s: %w", method, ctx.Err())
 	}
@@ -140,14 +180,17 @@ func (p *process) call(ctx context.Context, method string, params, result any, w
 	inbox := make(chan message, 2)
 	p.inboxes.Store(fmt.Sprint(id), inbox)
 	defer p.inboxes.Delete(fmt.Sprint(id))
+	attached, isPacked := params["records"].(packedRecords)
+	if isPacked {
+		params = merged(params, Fields{"records": nil})
+	}
 	for outgoing := (Fields{"id": id, "method": method, "params": params}); ; {
 		outgoing["jsonrpc"] = "2.0"
 		line, err := json.Marshal(outgoing)
 		if err != nil {
 			return fmt.Errorf("holdfast: %w", err)
 		}
-		// An os.File keeps concurrent writes apart. If the pipe is broken, the reader reports why.
-		_, _ = p.input.Write(append(line, '\n'))
+		p.writeFrame(line, attached)
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("holdfast: %s: %w", method, ctx.Err())
@@ -162,7 +205,7 @@ func (p *process) call(ctx context.Context, method string, params, result any, w
 			case result == nil:
 				return nil
 			default:
-				return json.Unmarshal(m.Result, result)
+				return m.decode(result)
 			}
 		}
 	}

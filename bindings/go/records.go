@@ -4,8 +4,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
+	"maps"
+	"math"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -62,12 +63,16 @@ func (r RecordWithHeaders) String() string {
 	return fmt.Sprintf("%s-%d@%d key=%q value=%q headers=%q", r.Topic, r.Partition, r.Offset, r.Key, r.Value, r.HeaderList)
 }
 
-type wireBytes struct {
-	Base64 []byte `json:"base64"`
-}
-
 // packedRecords has records in the packed form of the control protocol.
 type packedRecords []byte
+
+const (
+	// emptyRecordBytes is the size of a packed record's numbers and five lengths.
+	emptyRecordBytes = 44
+	positionBytes    = 12
+	// unset is the partition or timestamp with which a new record gets the default.
+	unset = -1
+)
 
 // all yields each record with its list of headers.
 func (p packedRecords) all() iter.Seq2[Record, []Header] {
@@ -120,35 +125,66 @@ func (p *packedRecords) read(length int) []byte {
 	return bytes
 }
 
-func encodeRecords(records []NewRecord) []Fields {
-	encoded := make([]Fields, len(records))
-	for i, record := range records {
-		encoded[i] = record.encode(nil)
+// positions reads the result of produce.
+func (p packedRecords) positions() []Position {
+	positions := make([]Position, len(p)/positionBytes)
+	for i := range positions {
+		positions[i] = Position{p.readInt32(), p.readInt64()}
 	}
-	return encoded
+	return positions
 }
 
-// encode returns the record with its own headers, sorted by key, and then more.
-func (r NewRecord) encode(more []Header) Fields {
-	var own []Header
-	for key, value := range r.Headers {
-		own = append(own, Header{key, value})
+// packRecords gives each record its own headers, sorted by key, and then more.
+func packRecords(records []NewRecord, more []Header) (packedRecords, error) {
+	size := 0
+	for _, r := range records {
+		size += emptyRecordBytes + len(r.Key) + len(r.Value)
 	}
-	slices.SortFunc(own, func(a, b Header) int { return strings.Compare(a.Key, b.Key) })
-	headers := []Fields{}
-	for _, header := range append(own, more...) {
-		headers = append(headers, Fields{"key": header.Key, "value": encodeBytes(header.Value)})
+	p := make(packedRecords, 0, size)
+	for i, r := range records {
+		partition, timestamp := unset, int64(unset)
+		if r.Partition != nil {
+			if partition = *r.Partition; partition < 0 || partition > math.MaxInt32 {
+				return nil, invalidField(i, "partition", partition, "a partition number")
+			}
+		}
+		if !r.Timestamp.IsZero() {
+			if timestamp = r.Timestamp.UnixMilli(); timestamp < 0 {
+				return nil, invalidField(i, "timestamp", timestamp, "a time in ms since 1970")
+			}
+		}
+		p.writeInt32(partition)
+		p.writeInt64(0)
+		p.writeInt64(timestamp)
+		p.writeInt32(len(r.Headers) + len(more))
+		p.writeFields(nil, r.Key, r.Value, nil, nil)
+		for _, key := range slices.Sorted(maps.Keys(r.Headers)) {
+			p.writeFields([]byte(key), r.Headers[key])
+		}
+		for _, header := range more {
+			p.writeFields([]byte(header.Key), header.Value)
+		}
 	}
-	encoded := Fields{"key": encodeBytes(r.Key), "value": encodeBytes(r.Value), "headers": headers, "partition": r.Partition}
-	if !r.Timestamp.IsZero() {
-		encoded["timestamp"] = r.Timestamp.UnixMilli()
-	}
-	return encoded
+	return p, nil
 }
 
-func encodeBytes(bytes []byte) any {
-	if bytes == nil {
-		return nil
+func invalidField(index int, name string, value any, allowed string) error {
+	return &Error{"INVALID_ARGUMENT", fmt.Sprintf("`records[%d].%s` is %v, but must be %s.", index, name, value, allowed)}
+}
+
+func (p *packedRecords) writeInt32(value int) { *p = binary.BigEndian.AppendUint32(*p, uint32(value)) }
+
+func (p *packedRecords) writeInt64(value int64) {
+	*p = binary.BigEndian.AppendUint64(*p, uint64(value))
+}
+
+func (p *packedRecords) writeFields(fields ...[]byte) {
+	for _, field := range fields {
+		if field == nil {
+			p.writeInt32(-1)
+		} else {
+			p.writeInt32(len(field))
+			*p = append(*p, field...)
+		}
 	}
-	return wireBytes{bytes}
 }

@@ -140,7 +140,8 @@ export class Namespace implements AsyncDisposable {
     const entries = Object.entries(fields).map(([field, value]) => {
       return [field, field === "topic" || field === "group" ? this.fullName(value as string) : value];
     });
-    return Object.fromEntries(entries) as T;
+    // The first part keeps the fields whose keys are symbols.
+    return { ...fields, ...Object.fromEntries(entries) };
   }
 
   private async deleteTopics(admin: Admin): Promise<void> {

@@ -6,7 +6,7 @@ import { escapeControls } from "../core/base/control-characters.ts";
 import { shortened } from "./error.ts";
 
 /** The data of a `TopicRecord`. */
-interface RecordData {
+interface ShownRecord {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -29,7 +29,7 @@ const SUMMARY = Symbol("record");
 export const DECODED = new WeakMap<object, Decoded>();
 
 /** Returns a record as one line, such as `orders-0@7 key=alice value={"id":7}`. */
-export function recordLine(record: RecordData): string {
+export function recordLine(record: ShownRecord): string {
   const { topic, partition, offset, key, value, headers } = readable(record);
   const field = (name: string, text: string | null): string =>
     ` ${name}=${text === "" ? '""' : escapeControls(shortened(String(text), MAX_FIELD_LENGTH)).replace(/\r?\n/g, "\\n")}`;
@@ -38,7 +38,7 @@ export function recordLine(record: RecordData): string {
 }
 
 /** Returns the record's data with text in place of bytes. Headers become a list only if a key repeats. */
-function readable(record: RecordData) {
+function readable(record: ShownRecord) {
   const { topic, partition, offset, key, value, headerList } = record;
   const timestamp = record.exactTimestamp ?? record.timestamp;
   const { decodedKey = bytesText(key), decodedValue = bytesText(value) } = DECODED.get(record) ?? {};
@@ -58,20 +58,20 @@ function bytesText(bytes: Uint8Array | null): string | null {
 /** The properties that make a record readable. They change neither its keys nor its JSON. */
 export const READABLE: PropertyDescriptorMap = {
   [inspect.custom]: {
-    value(this: RecordData, depth: number, options: InspectContext): string {
+    value(this: ShownRecord, depth: number, options: InspectContext): string {
       return depth < 0 ? recordLine(this) : `TopicRecord ${inspect(readable(this), { ...options, depth: 2 })}`;
     },
   },
   // Vitest and Jest print the result of a call without arguments, whereas `JSON.stringify` passes a key.
   toJSON: {
-    value(this: RecordData, key?: string): object {
+    value(this: ShownRecord, key?: string): object {
       return key === undefined ? readable(this) : this;
     },
   },
   // `node:assert` ignores both methods, but prints enumerable getters.
   [SUMMARY]: {
     enumerable: true,
-    get(this: RecordData): string {
+    get(this: ShownRecord): string {
       return recordLine(this);
     },
   },

@@ -9,7 +9,7 @@ import { counted } from "../core/base/text.ts";
 import { Failure } from "../runtime/failure.ts";
 import type { ClusterAccess } from "./lifecycle/cluster-access.ts";
 import { recordLine } from "./record-text.ts";
-import { copyRecord, type RecordCopy, type RecordsMatch, type TopicRecord, withMethods } from "./records.ts";
+import { ONLY_DATA, type RecordData, type RecordsMatch, recordData, type TopicRecord, withMethods } from "./records.ts";
 import { type Condition, type Deadline, LAST_LOOK_MS } from "./waiting/deadline.ts";
 import { RecordSearch, SHOWN_RECORDS } from "./waiting/record-search.ts";
 
@@ -35,6 +35,7 @@ export class RecordsWait implements Condition<TopicRecord[]> {
   async run(deadline: Deadline): Promise<TopicRecord[] | null> {
     const { access, match } = this;
     const { topic, partition } = match;
+    const finish = ONLY_DATA in match ? (data: RecordData) => data as TopicRecord : withMethods;
     const lastLookMs = (): number =>
       deadline.isAbandoned ? 0 : Math.max(deadline.leftMs, LAST_LOOK_MS - deadline.elapsedMs);
     const ports = await recordPorts();
@@ -55,6 +56,8 @@ export class RecordsWait implements Condition<TopicRecord[]> {
         const { search } = this;
         const reader: RecordReader = new RecordReader(admin, topic, ports, {
           ...{ partitions: partition === undefined ? null : [partition], fromBeginning: true, from, follow: true },
+          // A reader that follows ignores its end, but would look up the log's bounds after each async test.
+          to: from,
           isolation: "read_committed",
           prepare: decoder?.prepare,
           stop: () => {
@@ -63,7 +66,7 @@ export class RecordsWait implements Condition<TopicRecord[]> {
             return search.isPending || !access.isCurrent(admin) || leftMs <= 0;
           },
         });
-        await reader.read((record) => !deadline.isAbandoned && search.offer(copyRecord(record, decoder)));
+        await reader.read((record) => !deadline.isAbandoned && search.offer(recordData(record, decoder)));
         from = reader.nextOffsets();
         this.problem = "";
       } catch (error) {
@@ -75,7 +78,7 @@ export class RecordsWait implements Condition<TopicRecord[]> {
       }
       await this.search.settle(lastLookMs());
       if (this.search.isComplete)
-        return this.search.found.map(withMethods).sort((a, b) => a.partition - b.partition || a.offset - b.offset);
+        return this.search.found.map(finish).sort((a, b) => a.partition - b.partition || a.offset - b.offset);
     } while (deadline.leftMs > 0);
     access.requireOpen();
     return null;
@@ -88,7 +91,7 @@ export class RecordsWait implements Condition<TopicRecord[]> {
     const arrived = count === 1 ? "No matching record" : `Only ${found.length} of ${count} matching records`;
     const others = where === undefined ? "" : `; ${counted(rejected, "other")} did`;
     const problem = isPending ? " `where` has not settled for the next one." : this.problem;
-    const list = (heading: string, records: readonly RecordCopy[]): string[] =>
+    const list = (heading: string, records: readonly RecordData[]): string[] =>
       records.length === 0 ? [] : [heading, ...records.map((record) => `- ${recordLine(withMethods(record))}`)];
     return [
       `${arrived} arrived in ${place} ${within}${others}.${problem}`,

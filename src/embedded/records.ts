@@ -299,16 +299,17 @@ export async function readRecords(
     ...{ partitions, fromBeginning: true, from: starts, to, follow: false, isolation },
     prepare: decoder?.prepare,
   });
+  const convert = ONLY_DATA in options ? (recordData as typeof topicRecord) : topicRecord;
   const found: TopicRecord[] = [];
   await reader.read((record) => {
-    found.push(topicRecord(record, decoder));
+    found.push(convert(record, decoder));
     return true;
   });
   return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
 }
 
 /** The data of a record, which costs less to create than a `TopicRecord`. */
-export interface RecordCopy
+export interface RecordData
   extends Pick<TopicRecord, "topic" | "partition" | "offset" | "timestamp" | "key" | "value"> {
   readonly exactTimestamp?: string | undefined;
   readonly headerList: readonly RecordHeader[];
@@ -319,14 +320,20 @@ export interface RecordCopy
   readonly problem?: string | undefined;
 }
 
+/**
+ * Option of `records`, and field of a wait's match, for a caller that only serializes the records. It then gets the
+ * `RecordData` of each, instead of a `TopicRecord`.
+ */
+export const ONLY_DATA: unique symbol = Symbol("only data");
+
 /** Converts a fetched record. */
 export function topicRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "decode">): TopicRecord {
-  return withMethods(copyRecord(fetched, decoder));
+  return withMethods(withOwnBytes(recordData(fetched, decoder)));
 }
 
-/** Copies a fetched record's bytes, because their buffer is reused. */
-export function copyRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "decode">): RecordCopy {
-  const { topic, partition, offset, timestamp, exactTimestamp } = fetched;
+/** Returns a fetched record's data, whose bytes are still part of the fetch response. */
+export function recordData(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "decode">): RecordData {
+  const { topic, partition, offset, timestamp, exactTimestamp, key, value } = fetched;
   const decoded = decoder?.decode(fetched);
   return {
     topic,
@@ -334,18 +341,24 @@ export function copyRecord(fetched: ReadRecord, decoder?: Pick<RecordDecoder, "d
     offset,
     timestamp,
     exactTimestamp: exactTimestamp || undefined,
-    key: fetched.key?.slice() ?? null,
-    value: fetched.value?.slice() ?? null,
-    headerList: fetched.headers.map((each) => ({ key: toText(each.key) ?? "", value: each.value?.slice() ?? null })),
+    key,
+    value,
+    headerList: fetched.headers.map((each) => ({ key: toText(each.key) ?? "", value: each.value })),
     decodedKey: decoded?.key,
     decodedValue: decoded?.value,
     problem: decoded?.problem,
   };
 }
 
-export function withMethods(copy: RecordCopy): TopicRecord {
-  const { topic, partition, offset, timestamp, exactTimestamp, key, value, headerList } = copy;
-  const { decodedKey, decodedValue, problem } = copy;
+/** Copies a record's bytes, so that it does not keep a whole fetch response in memory. */
+export function withOwnBytes(data: RecordData): RecordData {
+  const headerList = data.headerList.map(({ key, value }) => ({ key, value: value?.slice() ?? null }));
+  return { ...data, key: data.key?.slice() ?? null, value: data.value?.slice() ?? null, headerList };
+}
+
+export function withMethods(data: RecordData): TopicRecord {
+  const { topic, partition, offset, timestamp, exactTimestamp, key, value, headerList } = data;
+  const { decodedKey, decodedValue, problem } = data;
   const headers = Object.fromEntries(headerList.map((each) => [each.key, each.value]));
   const place = `at offset ${offset} of ${topic}-${partition}`;
   const record: TopicRecord = {
@@ -362,7 +375,7 @@ export function withMethods(copy: RecordCopy): TopicRecord {
 }
 
 /** Returns the key and value that schemas decoded, as JSON text, in which long numbers are still exact. */
-export function decodedFields(record: object): Pick<RecordCopy, "decodedKey" | "decodedValue"> {
+export function decodedFields(record: object): Pick<RecordData, "decodedKey" | "decodedValue"> {
   return DECODED.get(record) ?? {};
 }
 

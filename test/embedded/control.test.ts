@@ -146,20 +146,56 @@ test("closing a session stops a cluster that is still starting", async (context)
   await assert.rejects(Holdfast.connect(result.bootstrapServers), { name: "HoldfastError" });
 });
 
-test("a line that is too long is rejected with its id, and the next line is served", async () => {
+test("a rejected line gets a response with its id", () => {
   const lines: string[] = [];
-  const session = new ControlSession((line) => lines.push(line), 100);
-  const long = "x".repeat(100);
-  for (const chunk of ['{"jsonrpc": "2.0", "id": 7, "params": "', long, long, `"}\n${long}x\n{"jsonrpc":"2.0",`])
-    await session.push(chunk);
-  await session.push('"id":8,"method":"next"}\n');
+  const session = new ControlSession((line) => lines.push(line));
+  for (const start of ['{"jsonrpc": "2.0", "id": 7, "params": "x', "x"]) session.reject(start, "It is too long.");
+  const message = "It is too long. Send the records in several requests.";
   assert.deepEqual(
-    lines.map((line) => JSON.parse(line)).map(({ id, error }) => [id, error.message.split(".")[0]]),
-    [
-      [7, "The line has more than 100 characters"],
-      [null, "The line has more than 100 characters"],
-      [8, 'Unknown method "next"'],
-    ],
+    lines.map((line) => JSON.parse(line)).map(({ id, error }) => [id, error.data.code, error.message]),
+    [7, null].map((id) => [id, "INVALID_ARGUMENT", message]),
+  );
+});
+
+test("packed records can be attached to requests, questions and responses, but not in a batch", async (context) => {
+  let last = { message: JSON.parse("{}"), attached: undefined as Uint8Array | undefined };
+  const asked: (Uint8Array | undefined)[] = [];
+  const session = new ControlSession((line, attached) => {
+    last = { message: JSON.parse(line), attached };
+    if (last.message.method !== "where") return;
+    asked.push(attached);
+    void session.receive(JSON.stringify({ jsonrpc: "2.0", id: last.message.id, result: [asked.length === 2] }));
+  });
+  context.after(() => session.close());
+  const request = (method: string, params: object): string => JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
+  const call = (method: string, params: object, attached?: Uint8Array) =>
+    session.receive(request(method, params), attached).then(() => last);
+  const target = (await call("start", { brokers: 1, topics: ["t"] })).message.result.handle;
+  const topic = { target, topic: "t" };
+  const packed = { ...topic, packed: "attached" };
+  await call("produce", { ...topic, records: [{ key: "a", value: "tea", headers: { h: null } }] });
+  const { message, attached } = await call("records", packed);
+  assert.equal(message.result, null);
+  assert.equal(attached?.toBase64(), (await call("records", { ...topic, packed: true })).message.result);
+  assert.equal((await call("produce", packed, attached)).attached?.toHex(), "000000000000000000000001");
+  const [first, second] = (await call("records", topic)).message.result;
+  assert.deepEqual(second, { ...first, offset: 1 });
+  const found = await call("waitFor", { ...packed, event: "record", where: "batch" });
+  assert.deepEqual(asked, [attached, found.attached]);
+  await session.receive(`[${request("records", packed)}]`);
+  assert.match(last.message[0].error.message, /`packed` is "attached", but must be true or false in a batch/);
+});
+
+test("records of several fetches keep their bytes, although the server does not copy them", async (context) => {
+  const { session, call } = open();
+  context.after(() => session.close());
+  const { handle: target } = (await call("start", { brokers: 1, topics: ["t"] })).result;
+  const values = [..."abcde"].map((letter) => ({ base64: btoa(letter.repeat(600_000)) }));
+  await call("produce", { target, topic: "t", records: values.map((value) => ({ value })) });
+  const { result } = await call("records", { target, topic: "t" });
+  assert.deepEqual(
+    values.map(({ base64 }, at) => result[at].value.base64 === base64),
+    Array(5).fill(true),
   );
 });
 

@@ -15,10 +15,11 @@ final class Calls {
 
   static void main() throws IOException {
     List<String> values = Files.readAllLines(Path.of("values"));
-    var records = IntStream.range(0, values.size()).mapToObj(at -> NewRecord.of(values.get(at)).key("k" + at)).toList();
     try (var cluster = Cluster.start(Options.defaults().brokers(1).topics("t"))) {
       IO.readln("start\n");
-      cluster.produce("t", records, Map.of());
+      // This encodes the strings, which the other languages do in `produce`.
+      var records = IntStream.range(0, values.size()).mapToObj(at -> NewRecord.of(values.get(at)).key("k" + at));
+      cluster.produce("t", records.toList(), Map.of());
       IO.readln("produce\n");
       cluster.waitForRecord("t", record -> record.text().equals(values.getLast()), Duration.ofMinutes(10));
       IO.readln("waitFor\n");

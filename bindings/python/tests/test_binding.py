@@ -70,6 +70,33 @@ def test_records_keep_their_bytes_and_long_numbers(holdfast: Cluster) -> None:
         assert (full.key, full.json(), full.headers) == (b"\xff", {"id": 2**63 - 1}, {"a": "é".encode()})
 
 
+def test_large_records_keep_their_partition_and_timestamp(holdfast: Cluster) -> None:
+    holdfast.create_topic("t:2")
+    assert (holdfast.produce("t", []), holdfast.records("t")) == ([], [])
+    value, now = "\n#1\né" * 50_000, int(holdfast.now().timestamp()) * 1000
+    large: Any = {"value": value, "partition": 1, "timestamp": float(now)}
+    assert holdfast.produce("t", [large, {"value": None}, large]) == [(1, 0), (0, 0), (1, 1)]
+    tombstone, _, last = holdfast.records("t")
+    assert (tombstone.value, last.text(), last.timestamp) == (None, value, now)
+
+
+@pytest.mark.parametrize(
+    ("record", "message"),
+    [
+        ({"key": "a"}, r"`records\[1]` is .*'key'.*with a value"),
+        ({"value": "a", "partiton": 1}, r"`records\[1]` is .*'partiton'.*partition"),
+        ({"value": "a", "partition": -1}, r"`records\[1].partition` is -1"),
+        ({"value": "a", "partition": 2**32}, r"`records\[1].partition` is 4294967296"),
+        ({"value": "a", "partition": "0"}, r"`records\[1].partition` is '0'"),
+        ({"value": "a", "timestamp": -1}, r"`records\[1].timestamp` is -1"),
+        ({"value": "a", "timestamp": 1.5}, r"`records\[1].timestamp` is 1.5"),
+    ],
+)
+def test_an_invalid_record_is_named(holdfast_session: Cluster, record: Any, message: str) -> None:
+    with pytest.raises(ValueError, match=message):
+        holdfast_session.produce("t", ["valid", record])
+
+
 def test_a_wait_does_not_block_other_calls(holdfast: Cluster) -> None:
     events = holdfast.events()
     holdfast.create_topic("t")

@@ -21,13 +21,21 @@ docs/guide/control.md lists the methods.`,
 
 async function serve(): Promise<void> {
   const { ControlSession } = await import("../../embedded/control/session.ts");
+  const { FrameReader, writeFrame } = await import("../../embedded/control/framing.ts");
   const { forwardClientWarnings } = await import("../../embedded/lifecycle/client-warnings.ts");
   const { stdin, stdout, stderr } = process;
   forwardClientWarnings((line) => stderr.write(line));
-  const session = new ControlSession((line) => stdout.write(`${line}\n`));
-  stdin.setEncoding("utf8").on("data", (chunk: string) => void session.push(chunk));
+  const session = new ControlSession((line, attached) => writeFrame(stdout, line, attached));
+  const reader = new FrameReader();
+  const receive = (chunk: Buffer): void => {
+    for (const { line, attached, problem } of reader.push(chunk)) {
+      if (problem === undefined) void session.receive(line, attached);
+      else session.reject(line, problem);
+    }
+  };
+  stdin.on("data", receive);
   await new Promise<unknown>((end) => {
-    stdin.on("error", end).on("end", () => end(void session.push("\n")));
+    stdin.on("error", end).on("end", () => end(receive(Buffer.from("\n"))));
     // Other commands exit as soon as their reader is gone, but this one must stop its clusters.
     stdout.removeAllListeners("error").on("error", end);
     process.once("SIGTERM", end).once("SIGHUP", end);

@@ -6,12 +6,14 @@ import { formatValue, HoldfastError } from "../error.ts";
 import type { Fault } from "../faults.ts";
 import { Holdfast } from "../holdfast.ts";
 import { invalidValue, isPlainObject } from "../options.ts";
+import { ONLY_DATA } from "../records.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { asWhere } from "../waiting/record-search.ts";
 import { callersTest } from "./callers-test.ts";
 import { EventReader } from "./event-reader.ts";
 import type { Handles, Kind, Targets } from "./handles.ts";
-import { decodeRecords, recordForm, withoutNulls } from "./wire-records.ts";
+import { type Attachments, recordForm } from "./record-forms.ts";
+import { withoutNulls } from "./wire-records.ts";
 
 /** New methods, parameters and fields do not change the version. */
 export const PROTOCOL_VERSION = 1;
@@ -20,6 +22,8 @@ export interface CallContext {
   readonly handles: Handles;
   /** Signal that is aborted when the session ends. */
   readonly closing: AbortSignal;
+  /** Null for a call in a batch. */
+  readonly attachments: Attachments | null;
   /** Sends a `where` request to the caller, and returns its result. */
   where(params: object): Promise<unknown>;
 }
@@ -56,14 +60,17 @@ const CLIENT_METHODS = {
   configureGroup: taking<Client>(["group", "configs"], (client, { group, configs }) =>
     client.configureGroup(group, configs),
   ),
-  produce: (client, { topic, records, ...options }) => client.produce(topic, decodeRecords(records), options),
-  records: async (client, { topic, packed, ...options }) =>
-    recordForm(packed).list(await client.records(topic, options)),
+  async produce(client, { topic, records, packed, ...options }, { attachments }) {
+    const form = recordForm(packed, attachments);
+    return form.positions(await client.produce(topic, form.decode(records), options));
+  },
+  records: async (client, { topic, packed, ...options }, { attachments }) =>
+    recordForm(packed, attachments).list(await client.records(topic, { ...options, [ONLY_DATA]: true })),
   why: (client, question) => client.why(question),
   async waitFor(client, { event, timeoutMs, where = false, packed, ...match }, context) {
-    const form = recordForm(packed);
-    if (where !== false) match.where = asWhere(callersTest(where, packed === true, context.where));
-    const result = await client.waitFor(event, match, timeoutMs);
+    const form = recordForm(packed, context.attachments);
+    if (where !== false) match.where = asWhere(callersTest(where, form, context.where));
+    const result = await client.waitFor(event, { ...match, [ONLY_DATA]: true }, timeoutMs);
     if (event === "records") return form.list(result);
     return event === "record" ? form.one(result) : result;
   },
@@ -146,8 +153,8 @@ export const METHODS: { readonly [K in Kind]: Methods<Targets[K]> } = {
   registry: { close: taking([], (registry) => registry.close()) },
   fault: { heal: taking([], (fault) => fault.heal()) },
   hold: {
-    next: taking(["timeoutMs", "packed"], async (hold, { timeoutMs, packed }, { handles }) => {
-      const form = recordForm(packed);
+    next: taking(["timeoutMs", "packed"], async (hold, { timeoutMs, packed }, { handles, attachments }) => {
+      const form = recordForm(packed, attachments);
       const request = await hold.next(timeoutMs);
       const { state: _, records, ...fields } = request;
       return { handle: handles.add("request", request), ...fields, records: form.list(records) };

@@ -4,15 +4,15 @@ import { asHoldfastError, formatValue, HoldfastError, shortened } from "../error
 import { Holdfast } from "../holdfast.ts";
 import { invalidValue, isPlainObject } from "../options.ts";
 import { withTimeLeft } from "../waiting/test-time.ts";
+import { MAX_ATTACHED_BYTES } from "./framing.ts";
 import { Handles } from "./handles.ts";
 import { METHODS, type Method, ROOT_METHODS } from "./methods.ts";
+import type { Attachments } from "./record-forms.ts";
 import { withoutNulls } from "./wire-records.ts";
 
 /** The error codes of JSON-RPC 2.0. */
 const RpcCode = { parse: -32700, request: -32600, method: -32601, params: -32602, internal: -32603, failed: -32000 };
 
-/** Maximum length of a line, in characters. A line of twice that length would exceed V8's limit for strings. */
-const MAX_LINE_LENGTH = 256 * 1024 * 1024;
 /** Maximum length of an error's message and stack, which may quote names from the request. */
 const MAX_ERROR_LENGTH = 10_000;
 /** Maximum nesting of parameters. Code that formats or converts a value is recursive. */
@@ -23,6 +23,7 @@ const LEADING_ID = /^\s*\{(?:\s*"(?:jsonrpc|method)"\s*:\s*"[\w.]*"\s*,)*\s*"id"
 const LIMIT = /Ms$|^times$/;
 
 type Id = string | number | bigint | null;
+type Send = (line: string, attached?: Uint8Array) => void;
 
 /** A message that does not reach the embedded API. */
 class RpcError extends HoldfastError {
@@ -34,51 +35,52 @@ class RpcError extends HoldfastError {
   }
 }
 
+/** The attachments of a call, and the bytes for its next message. */
+class CallAttachments implements Attachments {
+  readonly received: Uint8Array | undefined;
+  private next: Uint8Array | undefined;
+
+  constructor(received: Uint8Array | undefined) {
+    this.received = received;
+  }
+
+  readonly attach = (bytes: Uint8Array): null => {
+    if (bytes.length > MAX_ATTACHED_BYTES)
+      throw new HoldfastError("FAILED", `The records have more than ${MAX_ATTACHED_BYTES} bytes. Read fewer at once.`);
+    this.next = bytes;
+    return null;
+  };
+
+  take(): Uint8Array | undefined {
+    const { next } = this;
+    this.next = undefined;
+    return next;
+  }
+}
+
 /** Serves JSON-RPC 2.0 to one caller. Requests run concurrently, so that a wait does not block a fault. */
 export class ControlSession {
-  private readonly send: (line: string) => void;
+  private readonly send: Send;
   private readonly handles = new Handles();
   /** Calls without a target, which may be starting a cluster that has no handle yet. */
   private readonly rootCalls = new Set<unknown>();
   /** Callbacks for the responses to `where` requests, by id. */
   private readonly questions = new Map<unknown, (result: unknown) => void>();
   private readonly closing = new AbortController();
-  private readonly maxLineLength: number;
   private questionCount = 0;
-  /** The start of a line whose end has not arrived; null if the line is too long and is being skipped. */
-  private unfinished: string | null = "";
 
-  constructor(send: (line: string) => void, maxLineLength: number = MAX_LINE_LENGTH) {
+  constructor(send: Send) {
     this.send = send;
-    this.maxLineLength = maxLineLength;
-  }
-
-  /** Handles the next part of the input. Resolves once the lines that it completes have their responses. */
-  async push(chunk: string): Promise<void> {
-    const lines: string[] = [];
-    // Node's readline also splits at U+2028, which JSON allows within strings.
-    for (const [index, part] of chunk.split("\n").entries()) {
-      if (index > 0) {
-        lines.push(this.unfinished ?? "");
-        this.unfinished = "";
-      }
-      if (this.unfinished === null) continue;
-      this.unfinished += part;
-      if (this.unfinished.length > this.maxLineLength) this.skipLine(this.unfinished.slice(0, 200));
-    }
-    await Promise.all(lines.map((line) => this.receive(line)));
   }
 
   /** Rejects the line that begins with `start`. The response has its id if possible, because a caller waits for it. */
-  private skipLine(start: string): void {
-    this.unfinished = null;
-    const text = `The line has more than ${this.maxLineLength} characters. Send the records in several requests.`;
+  reject(start: string, problem: string): void {
     const id = parseExactJson(LEADING_ID.exec(start)?.[1] ?? "null") as Id;
-    this.send(errorLine(id, new RpcError(RpcCode.request, text)));
+    this.send(errorLine(id, new RpcError(RpcCode.request, `${problem} Send the records in several requests.`)));
   }
 
   /** Handles one line of input. Resolves once its response, if any, is sent. */
-  async receive(line: string): Promise<void> {
+  async receive(line: string, attached?: Uint8Array): Promise<void> {
     const text = line.trim();
     if (text === "") return;
     let message: unknown;
@@ -88,10 +90,15 @@ export class ControlSession {
       // V8's message has an excerpt, which could show a password.
       return this.send(errorLine(null, new RpcError(RpcCode.parse, "Invalid JSON. Send one message per line.")));
     }
-    const batch = Array.isArray(message) && message.length > 0 ? message : null;
-    const responses = await Promise.all((batch ?? [message]).map((each) => this.respond(each)));
-    const joined = responses.filter((each) => each !== null).join(",");
-    if (joined !== "") this.send(batch === null ? joined : `[${joined}]`);
+    if (Array.isArray(message) && message.length > 0) {
+      const responses = await Promise.all(message.map((each) => this.respond(each, null)));
+      const joined = responses.filter((each) => each !== null).join(",");
+      if (joined !== "") this.send(`[${joined}]`);
+    } else {
+      const attachments = new CallAttachments(attached);
+      const response = await this.respond(message, attachments);
+      if (response !== null) this.send(response, attachments.take());
+    }
   }
 
   /** Stops all clusters, including those that are still starting. */
@@ -102,7 +109,7 @@ export class ControlSession {
   }
 
   /** Returns the response to a message; null for a notification or a response. */
-  private async respond(message: unknown): Promise<string | null> {
+  private async respond(message: unknown, attachments: CallAttachments | null): Promise<string | null> {
     const { jsonrpc, id, method, params = {}, result, error } = isPlainObject(message) ? message : Object.create(null);
     if (method === undefined && (result !== undefined || error !== undefined)) {
       this.questions.get(id)?.(result);
@@ -114,14 +121,14 @@ export class ControlSession {
       return errorLine(hasId ? id : null, new RpcError(RpcCode.request, text));
     }
     try {
-      const value = await this.call(id, method, params);
+      const value = await this.call(id, method, params, attachments);
       return hasId ? toExactJson({ jsonrpc, id, result: value ?? null }) : null;
     } catch (failure) {
       return hasId ? errorLine(id, asHoldfastError(failure, "INVALID_ARGUMENT")) : null;
     }
   }
 
-  private async call(request: Id, name: string, given: unknown): Promise<unknown> {
+  private async call(request: Id, name: string, given: unknown, attachments: CallAttachments | null): Promise<unknown> {
     if (!isPlainObject(given)) throw new RpcError(RpcCode.params, "`params` must be an object with named parameters.");
     const deep = Object.keys(given).find((each) => isDeeperThan(MAX_DEPTH, given[each]));
     if (deep !== undefined)
@@ -144,9 +151,10 @@ export class ControlSession {
         this.questions.delete(question);
         question = `where-${++this.questionCount}`;
         this.questions.set(question, resolve);
-        this.send(toExactJson({ jsonrpc: "2.0", id: question, method: "where", params: { request, ...fields } }));
+        const message = { jsonrpc: "2.0", id: question, method: "where", params: { request, ...fields } };
+        this.send(toExactJson(message), attachments?.take());
       });
-    const context = { handles: this.handles, closing: this.closing.signal, where };
+    const context = { handles: this.handles, closing: this.closing.signal, attachments, where };
     const running = withTimeLeft(timeLeftMs, () => methods[name](entry?.value ?? Holdfast, params, context));
     if (entry === null) this.rootCalls.add(running);
     try {

@@ -1,8 +1,7 @@
 // Records as JSON. Bindings serialize objects themselves, so that a value has exactly their bytes.
 
 import { invalidValue, isPlainObject } from "../options.ts";
-import { decodedFields, listHeaders, type NewRecord, type RecordCopy } from "../records.ts";
-import { packRecords } from "./packed-records.ts";
+import { decodedFields, listHeaders, type NewRecord, type RecordData } from "../records.ts";
 
 const FIELDS = ["value", "key", "headers", "partition", "timestamp"];
 
@@ -28,20 +27,7 @@ export function decodeRecords(records: unknown): (string | NewRecord)[] {
   });
 }
 
-/** How a call returns records. */
-export interface RecordForm {
-  one(record: RecordCopy): unknown;
-  list(records: readonly RecordCopy[]): unknown;
-}
-
-/** Returns the form that the parameter `packed` chooses. Throws a `HoldfastError` if it is invalid. */
-export function recordForm(packed: unknown = false): RecordForm {
-  if (typeof packed !== "boolean") throw invalid("packed", packed, "true or false");
-  if (packed) return { one: (record) => packRecords([record]), list: packRecords };
-  return { one: encodeRecord, list: (records) => records.map(encodeRecord) };
-}
-
-export function encodeRecord(record: RecordCopy): object {
+export function encodeRecord(record: RecordData): object {
   const { topic, partition, offset, exactTimestamp } = record;
   const { decodedKey = record.decodedKey, decodedValue = record.decodedValue } = decodedFields(record);
   const headerList = record.headerList.map((each) => ({ key: each.key, value: encodeBytes(each.value) }));
@@ -64,14 +50,19 @@ export function withoutNulls(fields: Record<string, unknown>): Record<string, un
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 }
 
+/** Returns the bytes of a string of padded Base64; null for anything else. */
+export function fromBase64(given: unknown): Uint8Array | null {
+  if (typeof given !== "string") return null;
+  const bytes = Buffer.from(given, "base64");
+  // Node skips invalid characters instead of rejecting them.
+  return bytes.toString("base64") === given ? bytes : null;
+}
+
 function decodeBytes(path: string, given: unknown): string | Uint8Array | null {
   if (given === undefined || given === null) return null;
   if (typeof given === "string") return given;
-  if (isPlainObject(given) && typeof given.base64 === "string" && Object.keys(given).length === 1) {
-    const bytes = Buffer.from(given.base64, "base64");
-    // Node skips invalid characters instead of rejecting them.
-    if (bytes.toString("base64") === given.base64) return bytes;
-  }
+  const bytes = isPlainObject(given) && Object.keys(given).length === 1 ? fromBase64(given.base64) : null;
+  if (bytes !== null) return bytes;
   throw invalid(path, given, 'a string, null, or { "base64": … } with padded Base64');
 }
 

@@ -2,7 +2,7 @@
 
 import { afterAwakeMs } from "../../runtime/time/awake-time.ts";
 import { performance } from "../../runtime/time/real-time.ts";
-import { type RecordCopy, type RecordMatch, type RecordsMatch, withMethods } from "../records.ts";
+import { type RecordData, type RecordMatch, type RecordsMatch, withMethods, withOwnBytes } from "../records.ts";
 
 /** Number of matching records, and of other records, that a timeout's message shows. */
 export const SHOWN_RECORDS = 3;
@@ -17,7 +17,7 @@ export interface RecordTest {
   /** Maximum number of records in one call of `run`. */
   readonly maxRecords: number;
   /** Returns whether each record matches. It may stop after the first, and need not continue after `needed` matches. */
-  run(records: readonly RecordCopy[], needed: number): Verdicts | Promise<Verdicts>;
+  run(records: readonly RecordData[], needed: number): Verdicts | Promise<Verdicts>;
 }
 
 const TESTS = new WeakMap<Where, RecordTest>();
@@ -29,9 +29,10 @@ export function asWhere(test: RecordTest): Where {
   return where;
 }
 
-function testOf(where: Where): RecordTest {
-  const run = ([record]: readonly RecordCopy[]): Verdicts | Promise<Verdicts> => {
-    const result = where(withMethods(record));
+function testOf(where: Where | undefined): RecordTest {
+  if (where === undefined) return { maxRecords: 1, run: () => [true] };
+  const run = ([record]: readonly RecordData[]): Verdicts | Promise<Verdicts> => {
+    const result = where(withMethods(withOwnBytes(record)));
     const isAsync = typeof (result as PromiseLike<boolean> | null)?.then === "function";
     return isAsync ? Promise.resolve(result).then((isMatch) => [isMatch]) : [result];
   };
@@ -40,21 +41,21 @@ function testOf(where: Where): RecordTest {
 
 /** Tests records in order, until enough of them match. */
 export class RecordSearch {
-  readonly found: RecordCopy[] = [];
+  readonly found: RecordData[] = [];
   /** Number of records that did not match. */
   rejected = 0;
-  readonly lastRejected: RecordCopy[] = [];
+  readonly lastRejected: RecordData[] = [];
   private readonly test: RecordTest;
   private readonly count: number;
   /** Records that have been offered. Those from `next` on have no verdict yet. */
-  private queue: RecordCopy[] = [];
+  private queue: RecordData[] = [];
   private next = 0;
   /** Number of records for the next test. It grows while the tests are quick. */
   private size = 1;
   /** Settles once the queue is empty; null if there has been no async test since the last call of `settle`. */
   private pending: Promise<void> | null = null;
 
-  constructor({ where = () => true, count }: RecordsMatch) {
+  constructor({ where, count }: RecordsMatch) {
     this.test = testOf(where);
     this.count = count;
   }
@@ -68,7 +69,7 @@ export class RecordSearch {
   }
 
   /** Tests a record now, or after the pending tests. Returns whether more records are wanted. */
-  offer(record: RecordCopy): boolean {
+  offer(record: RecordData): boolean {
     if (this.isComplete) return false;
     if (this.queue.push(record) > 1) return true;
     const verdicts = this.testNext();
@@ -115,7 +116,7 @@ export class RecordSearch {
   private note(verdicts: Verdicts): void {
     for (const isMatch of verdicts) {
       const record = this.queue[this.next++];
-      if (isMatch) this.found.push(record);
+      if (isMatch) this.found.push(withOwnBytes(record));
       else {
         this.rejected++;
         if (this.lastRejected.push(record) > SHOWN_RECORDS) this.lastRejected.shift();

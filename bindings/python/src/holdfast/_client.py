@@ -5,7 +5,7 @@ from typing import Any, Literal
 
 from ._arguments import Timeout, milliseconds, require
 from ._process import Process, Remote
-from ._records import NewRecord, Position, Record, encode_record, unpack_records
+from ._records import NewRecord, Position, Record, pack_records, unpack_positions, unpack_records
 
 
 class Client(Remote):
@@ -44,11 +44,9 @@ class Client(Remote):
         """Writes records with acks=all, and returns their positions in the same order. Schemas are subjects."""
         if isinstance(records, str | bytes | Mapping) or not isinstance(records, Iterable):
             raise TypeError(f"records is {records!r}, but must be a list of records.")
-        encoded = [encode_record(each) for each in records]
-        written = self._call(
-            "produce", topic=topic, records=encoded, transaction=transaction, schema=schema, key_schema=key_schema
-        )
-        return [Position(each["partition"], each["offset"]) for each in written]
+        params = {"topic": topic, "transaction": transaction, "schema": schema, "keySchema": key_schema}
+        params |= {"target": self._handle, "packed": "attached"}
+        return unpack_positions(self._process.call("produce", params, attached=pack_records(records)))
 
     def records(
         self,
@@ -60,7 +58,7 @@ class Client(Remote):
     ) -> list[Record]:
         """Returns the records of a topic, ordered by partition and offset."""
         found = self._call(
-            "records", topic=topic, partition=partition, from_=from_offset, isolation=isolation, packed=True
+            "records", topic=topic, partition=partition, from_=from_offset, isolation=isolation, packed="attached"
         )
         return list(unpack_records(found))
 
@@ -92,7 +90,7 @@ class Client(Remote):
         __tracebackhide__ = True
         if where is not None and not callable(where):
             raise TypeError(f"where is {where!r}, but must be a function that takes a record.")
-        params = {**match, "target": self._handle, "timeoutMs": milliseconds(timeout), "packed": True}
+        params = {**match, "target": self._handle, "timeoutMs": milliseconds(timeout), "packed": "attached"}
         params["where"] = None if where is None else "batch"
         return self._process.call("waitFor", params, where)
 

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+from base64 import b64decode
 from collections.abc import Mapping
 from typing import Any, Literal, NamedTuple, cast
 
@@ -39,7 +40,7 @@ class HeldRequest(Remote):
             RequestedPartition(each["topic"], each["partition"], each["offset"]) for each in fields["partitions"]
         ]
         # The records of a Produce request. Their offset is -1, because they are not appended yet.
-        self.records: list[Record] = list(unpack_records(fields["records"]))
+        self.records: list[Record] = list(unpack_records(b64decode(fields["records"])))
 
     def __repr__(self) -> str:
         return f"<HeldRequest {self.api} from {self.client_id!r} to broker {self.broker}>"

@@ -4,6 +4,7 @@ import itertools
 import json
 import logging
 import os
+import re
 import shutil
 import threading
 import time
@@ -23,6 +24,8 @@ from ._records import unpack_records
 PROTOCOL = 1
 LOG_LINES = 20
 WARNING = b"holdfast: warning: "
+# The line that precedes the bytes that are attached to a message.
+ANNOUNCEMENT = re.compile(rb"#(\d+)\n")
 OTHER_PROCESS = (
     "Only the process that opened a cluster or connection can call it. Give the other process its bootstrap_servers "
     "and open a holdfast.Connection there, or start another Cluster there."
@@ -67,8 +70,14 @@ class Process:
         self._logger.start()
         self._reader.start()
 
-    def call(self, method: str, params: Mapping[str, Any], where: Callable[[Any], object] | None = None) -> Any:
-        """Returns the result of a request. `where` tests the records of a wait, in the calling thread."""
+    def call(
+        self,
+        method: str,
+        params: Mapping[str, Any],
+        where: Callable[[Any], object] | None = None,
+        attached: bytearray | None = None,
+    ) -> Any:
+        """Returns the result of a request, or its attachment. `where` tests a wait's records, in the calling thread."""
         __tracebackhide__ = True
         if os.getpid() != self._owner:
             raise HoldfastError(f"This process is a fork. {OTHER_PROCESS}", "UNSUPPORTED")
@@ -77,18 +86,18 @@ class Process:
         request = next(self._ids)
         inbox = self._inboxes[request] = SimpleQueue()
         try:
-            self._send(id=request, method=method, params=params)
+            self._send(attached, id=request, method=method, params=params)
             while "method" in (message := self._end or inbox.get()):
                 verdicts: object = True  # This ends the wait if `where` raises an exception.
                 try:
-                    verdicts = where is None or _test(message["params"], where, inbox)
+                    verdicts = where is None or _test(message, where, inbox)
                 finally:
                     self._send(id=message["id"], result=verdicts)
         finally:
             del self._inboxes[request]
         if "error" in message:
             raise error_for(message["error"]["message"], message["error"]["data"]["code"])
-        return message["result"]
+        return message.get("attached", message["result"])
 
     def close(self) -> None:
         """Stops the clusters, and waits for the child to exit. In a fork, it does nothing."""
@@ -114,10 +123,12 @@ class Process:
         # Otherwise Popen warns that its process is still running.
         self.child.returncode = 0
 
-    def _send(self, **message: Any) -> None:
+    def _send(self, attached: bytearray | None = None, /, **message: Any) -> None:
         line = json.dumps({"jsonrpc": "2.0", **message}, allow_nan=False, default=_plain)
         # If the pipe is broken or closed, the reader reports why.
         with self._writing, suppress(OSError, ValueError):
+            if attached is not None:
+                self._input.writelines([b"#%d\n" % len(attached), attached])
             self._input.write(f"{line}\n".encode())
             self._input.flush()
 
@@ -132,7 +143,10 @@ class Process:
         with stream:
             for line in stream:
                 try:
-                    message = json.loads(line)
+                    if announcement := ANNOUNCEMENT.fullmatch(line):
+                        message = {"attached": stream.read(int(announcement[1]))} | json.loads(stream.readline())
+                    else:
+                        message = json.loads(line)
                     inbox = self._inboxes.get(message["params"]["request"] if "method" in message else message["id"])
                 except ValueError, KeyError, TypeError:
                     self._log.append(line)
@@ -153,9 +167,9 @@ class Process:
 def _test(question: Mapping[str, Any], where: Callable[[Any], object], inbox: SimpleQueue[Any]) -> list[bool]:
     """Tests records until enough of them match, or the wait has ended."""
     __tracebackhide__ = True
-    needed = question["needed"]
+    needed = question["params"]["needed"]
     verdicts = []
-    for record in unpack_records(question["packed"]):
+    for record in unpack_records(question["attached"]):
         verdicts.append(matches := bool(where(record)))
         needed -= matches
         if needed == 0 or not inbox.empty():

@@ -1,17 +1,20 @@
 import json
-from base64 import b64encode
-from binascii import a2b_base64
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date, time
 from struct import Struct
 from typing import Any, NamedTuple, TypedDict
 
 from ._arguments import require
+from ._errors import error_for
 
 # A packed record's partition, offset, timestamp and number of headers.
 _NUMBERS = Struct(">iqqi")
 _LENGTH = Struct(">i")
+_POSITION = Struct(">iq")
+_NULL = _LENGTH.pack(-1)
+# The partition or timestamp with which a new record gets the default.
+_DEFAULT = -1
 
 
 class _Value(TypedDict):
@@ -65,19 +68,43 @@ class Record:
         return None if self.key is None else json.loads(self.decoded_key or self.key)
 
 
-def encode_record(record: str | bytes | NewRecord) -> dict[str, Any]:
-    fields: dict[str, Any] = dict(record) if isinstance(record, Mapping) else {"value": record}
-    for name in fields.keys() & {"key", "value"}:
-        fields[name] = _encode(fields[name])
-    if fields.get("headers") is not None:
-        fields["headers"] = _encode_headers(fields["headers"])
-    require("timestamp", fields.get("timestamp"), int | float | None, "a time in ms since 1970")
-    return fields
+_FIELDS = NewRecord.__required_keys__ | NewRecord.__optional_keys__
 
 
-def unpack_records(packed: str) -> Iterator[Record]:
+def pack_records(records: Iterable[str | bytes | NewRecord]) -> bytearray:
+    """Returns records in the packed form of the control protocol."""
+    packed = bytearray()
+    for index, record in enumerate(records):
+        fields: Mapping[str, Any] = record if isinstance(record, dict | Mapping) else {"value": record}
+        if "value" not in fields or not _FIELDS.issuperset(fields):
+            allowed = "a string, or an object with a value and optionally key, headers, partition, timestamp"
+            raise _invalid(f"records[{index}]", f"a dictionary with the keys {list(fields)}", allowed)
+        partition, timestamp, headers = fields.get("partition"), fields.get("timestamp"), fields.get("headers")
+        if timestamp is not None:
+            require("timestamp", timestamp, int | float, "a time in ms since 1970")
+        pairs = () if headers is None else _header_pairs(headers)
+        packed += _NUMBERS.pack(
+            _DEFAULT if partition is None else _whole(index, "partition", partition, 2**31, "a partition number"),
+            0,
+            _DEFAULT if timestamp is None else _whole(index, "timestamp", timestamp, 2**53, "a time in ms since 1970"),
+            len(pairs),
+        )
+        packed += _NULL  # The topic.
+        _append(packed, fields.get("key"))
+        _append(packed, fields["value"])
+        packed += 2 * _NULL  # The decoded key and value.
+        for name, value in pairs:
+            _append(packed, name)
+            _append(packed, value)
+    return packed
+
+
+def unpack_positions(packed: bytes) -> list[Position]:
+    return list(map(Position._make, _POSITION.iter_unpack(packed)))
+
+
+def unpack_records(data: bytes) -> Iterator[Record]:
     """Reads the packed records of the control protocol."""
-    data = a2b_base64(packed)
     read_length = _LENGTH.unpack_from
     at = 0
     while at < len(data):
@@ -107,21 +134,37 @@ def unpack_records(packed: str) -> Iterator[Record]:
         yield record
 
 
-def _encode_headers(headers: Any) -> list[dict[str, object]]:
+def _header_pairs(headers: Any) -> Sequence[tuple[str, object]]:
     require("headers", headers, Mapping | list | tuple, "a dictionary, or a list of (key, value) pairs")
-    pairs = headers.items() if isinstance(headers, Mapping) else headers
+    pairs = list(headers.items() if isinstance(headers, Mapping) else headers)
     for pair in pairs:
         if not isinstance(pair, tuple | list) or len(pair) != 2 or not isinstance(pair[0], str):
             raise TypeError(f"A header is {pair!r}, but must be a (key, value) pair whose key is a string.")
-    return [{"key": key, "value": _encode(value)} for key, value in pairs]
+    return pairs
 
 
-def _encode(value: object) -> object:
-    if value is None or isinstance(value, str):
-        return value
-    if isinstance(value, bytes | bytearray | memoryview):
-        return {"base64": b64encode(value).decode()}
-    return _JSON.encode(value)
+def _whole(index: int, name: str, number: object, limit: int, allowed: str) -> int:
+    if isinstance(number, int | float) and not isinstance(number, bool) and 0 <= number < limit and number % 1 == 0:
+        return int(number)
+    raise _invalid(f"records[{index}].{name}", repr(number), allowed)
+
+
+def _invalid(name: str, shown: str, allowed: str) -> Exception:
+    return error_for(f"`{name}` is {shown}, but must be {allowed}.", "INVALID_ARGUMENT")
+
+
+def _append(packed: bytearray, value: object) -> None:
+    if value is None:
+        packed += _NULL
+        return
+    if isinstance(value, str):
+        data = value.encode()
+    elif isinstance(value, bytes | bytearray | memoryview):
+        data = bytes(value)
+    else:
+        data = _JSON.encode(value).encode()
+    packed += _LENGTH.pack(len(data))
+    packed += data
 
 
 def _iso_format(value: object) -> str:

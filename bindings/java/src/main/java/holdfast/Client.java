@@ -2,7 +2,6 @@ package holdfast;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import com.google.gson.JsonElement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -52,11 +51,7 @@ public abstract class Client {
   /** Writes records. The options are "transaction" ("commit" or "abort"), "schema" and "keySchema". */
   public List<Position> produce(String topic, List<NewRecord> records, Map<String, ?> options) {
     var params = Json.with(options, "topic", topic);
-    params.put("records", records.stream().map(record -> record.fields).toList());
-    return Json.items(remote.call("produce", params))
-        .map(JsonElement::getAsJsonObject)
-        .map(each -> new Position(each.get("partition").getAsInt(), each.get("offset").getAsLong()))
-        .toList();
+    return PackedRecords.positions(remote.callPacked("produce", params, PackedRecords.pack(records), null));
   }
 
   /** Returns the committed records of a topic, ordered by partition and offset. */
@@ -66,9 +61,7 @@ public abstract class Client {
 
   /** Returns records. The options are "partition", "from" and "isolation". */
   public List<TopicRecord> records(String topic, Map<String, ?> options) {
-    var params = Json.with(options, "topic", topic);
-    params.put("packed", true);
-    return PackedRecords.unpack(remote.call("records", params));
+    return PackedRecords.unpack(remote.callPacked("records", Json.with(options, "topic", topic), null, null));
   }
 
   /** Waits up to 15 s for the first record of a topic. */
@@ -83,10 +76,8 @@ public abstract class Client {
 
   /** Waits for the first record that {@code where} accepts. */
   public TopicRecord waitForRecord(String topic, Predicate<TopicRecord> where, Duration timeout) {
-    var params = Map.of(
-        "event", "record", "topic", topic, "where", "batch", "packed", true,
-        "timeoutMs", MILLISECONDS.convert(timeout));
-    return PackedRecords.unpack(remote.call("waitFor", params, where)).getFirst();
+    var params = Map.of("event", "record", "topic", topic, "where", "batch", "timeoutMs", MILLISECONDS.convert(timeout));
+    return PackedRecords.unpack(remote.callPacked("waitFor", params, null, where)).getFirst();
   }
 
   /** Waits up to 15 s for {@code count} records, and returns them ordered by partition and offset. */
@@ -97,9 +88,8 @@ public abstract class Client {
   /** Waits for {@code count} records that {@code where} accepts. */
   public List<TopicRecord> waitForRecords(String topic, int count, Predicate<TopicRecord> where, Duration timeout) {
     var params = Map.of(
-        "event", "records", "topic", topic, "count", count, "where", "batch", "packed", true,
-        "timeoutMs", MILLISECONDS.convert(timeout));
-    return PackedRecords.unpack(remote.call("waitFor", params, where));
+        "event", "records", "topic", topic, "count", count, "where", "batch", "timeoutMs", MILLISECONDS.convert(timeout));
+    return PackedRecords.unpack(remote.callPacked("waitFor", params, null, where));
   }
 
   /** Waits up to 15 s for a condition, as in {@code waitFor("caught-up", Map.of("group", "billing"))}. */

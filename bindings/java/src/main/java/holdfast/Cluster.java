@@ -23,7 +23,7 @@ public final class Cluster extends Client implements AutoCloseable {
   public static Cluster start(Options options) {
     var process = new ControlProcess(Installation.controlCommand());
     try {
-      JsonElement started = process.call("start", options.with("protocol", PROTOCOL).fields, null);
+      JsonElement started = process.call("start", options.with("protocol", PROTOCOL).fields);
       started.getAsJsonObject().getAsJsonArray("warnings").forEach(warning -> warn(warning.getAsString()));
       return new Cluster(new Remote(process, started));
     } catch (RuntimeException error) {

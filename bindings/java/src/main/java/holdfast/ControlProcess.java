@@ -6,11 +6,9 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.Writer;
+import java.io.OutputStream;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Runs {@code holdfast control}, which ends when this JVM does. Several threads may call it at once. */
@@ -27,13 +24,16 @@ final class ControlProcess implements AutoCloseable {
   private static final int LOG_LINES = 20;
   private static final String WARNING = "holdfast: warning: ";
 
+  /** A message from the child, with its attached bytes or null. */
+  record Message(JsonObject json, byte[] attached) {}
+
   final Process child;
-  private final Writer input;
+  private final OutputStream input;
   private final AtomicLong lastId = new AtomicLong();
-  private final Map<String, BlockingQueue<JsonObject>> inboxes = new ConcurrentHashMap<>();
+  private final Map<String, BlockingQueue<Message>> inboxes = new ConcurrentHashMap<>();
   private final Deque<String> log = new ArrayDeque<>();
   /** The response that all calls get once the child has ended; null until then. */
-  private volatile JsonObject end;
+  private volatile Message end;
   private volatile boolean closed;
 
   ControlProcess(List<String> command) {
@@ -42,36 +42,46 @@ final class ControlProcess implements AutoCloseable {
     } catch (IOException error) {
       throw new HoldfastException("FAILED", "Holdfast could not be started: " + error.getMessage(), error);
     }
-    input = child.outputWriter(UTF_8);
-    Thread logger = daemon(() -> readLines(child.errorReader(UTF_8), this::log));
+    input = child.getOutputStream();
+    Thread logger = daemon(this::readLog);
     daemon(() -> {
-      try {
-        readLines(child.inputReader(UTF_8), this::deliver);
+      try (var output = child.getInputStream()) {
+        Frames.read(output, this::deliver);
+      } catch (IOException error) {
+        log(error.toString());
       } finally {
         failCalls(logger);
       }
     });
   }
 
-  /** Returns the result of a request. {@code where} tests the records of a wait, in the calling thread. */
-  JsonElement call(String method, Object params, Predicate<TopicRecord> where) {
+  /** Returns the result of a request. */
+  JsonElement call(String method, Object params) {
+    return exchange(method, params, null, null).json().get("result");
+  }
+
+  /**
+   * Returns the response to a request. {@code where} tests the records of a wait, in the calling thread. It may be null,
+   * as may {@code attached}.
+   */
+  Message exchange(String method, Object params, byte[] attached, Predicate<TopicRecord> where) {
     long id = lastId.incrementAndGet();
-    var inbox = new LinkedBlockingQueue<JsonObject>();
+    var inbox = new LinkedBlockingQueue<Message>();
     inboxes.put(Long.toString(id), inbox);
     try {
-      send(Map.of("jsonrpc", "2.0", "id", id, "method", method, "params", params));
+      send(Json.GSON.toJson(Map.of("jsonrpc", "2.0", "id", id, "method", method, "params", params)), attached);
       while (true) {
-        JsonObject message = end != null ? end : inbox.take();
+        Message received = end != null ? end : inbox.take();
+        JsonObject message = received.json();
         if (message.get("error") instanceof JsonObject error) {
           throw new HoldfastException(Json.text(error.get("data"), "code"), Json.text(error, "message"));
         }
-        if (!message.has("method")) return message.get("result");
-        Object verdicts = true; // This ends the wait if the predicate throws.
+        if (!message.has("method")) return received;
+        String verdicts = "true"; // This ends the wait if the predicate throws.
         try {
-          JsonObject question = message.getAsJsonObject("params");
-          if (question.has("packed")) verdicts = test(question, where, inbox);
+          if (where != null) verdicts = test(received, where, inbox);
         } finally {
-          send(Map.of("jsonrpc", "2.0", "id", message.get("id"), "result", verdicts));
+          send("{\"jsonrpc\":\"2.0\",\"id\":" + message.get("id") + ",\"result\":" + verdicts + "}", null);
         }
       }
     } catch (InterruptedException error) {
@@ -82,16 +92,20 @@ final class ControlProcess implements AutoCloseable {
     }
   }
 
-  /** Tests records until enough of them match, or the wait has ended. */
-  private static List<Boolean> test(JsonObject question, Predicate<TopicRecord> where, BlockingQueue<?> inbox) {
-    var verdicts = new ArrayList<Boolean>();
-    long needed = question.get("needed").getAsLong();
-    for (TopicRecord record : PackedRecords.unpack(question.get("packed"))) {
-      verdicts.add(where.test(record));
-      if (verdicts.getLast()) needed--;
+  /**
+   * Tests records until enough of them match, or the wait has ended. Returns a JSON array, for which Gson would take
+   * longer than most predicates.
+   */
+  private static String test(Message question, Predicate<TopicRecord> where, BlockingQueue<?> inbox) {
+    var verdicts = new StringBuilder();
+    long needed = question.json().getAsJsonObject("params").get("needed").getAsLong();
+    for (TopicRecord record : PackedRecords.unpack(question.attached())) {
+      boolean matches = where.test(record);
+      verdicts.append(',').append(matches);
+      if (matches) needed--;
       if (needed == 0 || !inbox.isEmpty() || Thread.currentThread().isInterrupted()) break;
     }
-    return verdicts;
+    return "[" + verdicts.substring(1) + "]";
   }
 
   boolean isClosed() {
@@ -110,30 +124,29 @@ final class ControlProcess implements AutoCloseable {
     child.onExit().join();
   }
 
-  private synchronized void send(Object message) {
+  private synchronized void send(String line, byte[] attached) {
     try {
-      input.write(Json.GSON.toJson(message) + "\n");
-      input.flush();
+      Frames.write(input, line, attached);
     } catch (IOException error) {
       // The child has ended, and the reader reports why.
       log(error.toString());
     }
   }
 
-  private void readLines(BufferedReader reader, Consumer<String> consumer) {
-    try (reader) {
-      for (String line = reader.readLine(); line != null; line = reader.readLine()) consumer.accept(line);
+  private void readLog() {
+    try (var reader = child.errorReader(UTF_8)) {
+      for (String line = reader.readLine(); line != null; line = reader.readLine()) log(line);
     } catch (IOException error) {
       log(error.toString());
     }
   }
 
-  private void deliver(String line) {
+  private void deliver(String line, byte[] attached) {
     try {
       JsonObject message = JsonParser.parseString(line).getAsJsonObject();
       JsonElement id = message.get("params") instanceof JsonObject params ? params.get("request") : message.get("id");
-      BlockingQueue<JsonObject> inbox = inboxes.get(String.valueOf(id));
-      if (inbox != null) inbox.add(message);
+      BlockingQueue<Message> inbox = inboxes.get(String.valueOf(id));
+      if (inbox != null) inbox.add(new Message(message, attached));
     } catch (JsonParseException | IllegalStateException notAMessage) {
       log(line);
     }
@@ -151,7 +164,7 @@ final class ControlProcess implements AutoCloseable {
       text = closed ? "The cluster was stopped." : (text + "\n" + String.join("\n", log)).strip();
     }
     var error = Map.of("message", text, "data", Map.of("code", closed ? "STOPPED" : "EXITED"));
-    end = Json.GSON.toJsonTree(Map.of("error", error)).getAsJsonObject();
+    end = new Message(Json.GSON.toJsonTree(Map.of("error", error)).getAsJsonObject(), null);
     inboxes.values().forEach(inbox -> inbox.add(end));
   }
 

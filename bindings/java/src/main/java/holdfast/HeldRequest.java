@@ -1,6 +1,7 @@
 package holdfast;
 
 import com.google.gson.JsonElement;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
@@ -67,7 +68,7 @@ public final class HeldRequest {
 
   /** Returns the records of a Produce request. Their offset is -1, because they are not appended yet. */
   public List<TopicRecord> records() {
-    return PackedRecords.unpack(field("records"));
+    return PackedRecords.unpack(Base64.getDecoder().decode(field("records").getAsString()));
   }
 
   /** Returns "held", "released", "failed" or "dropped". A request is also dropped if its connection closes. */

@@ -4,7 +4,6 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.reflect.TypeToken;
-import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -38,9 +37,5 @@ final class Json {
 
   static Stream<JsonElement> items(JsonElement array) {
     return IntStream.range(0, array.getAsJsonArray().size()).mapToObj(array.getAsJsonArray()::get);
-  }
-
-  static Object encode(byte[] bytes) {
-    return bytes == null ? null : Map.of("base64", Base64.getEncoder().encodeToString(bytes));
   }
 }

@@ -27,14 +27,19 @@ record Remote(ControlProcess process, JsonElement fields) {
   }
 
   JsonElement call(String method, Map<String, ?> params) {
-    return call(method, params, record -> true);
+    return process.call(method, complete(params));
   }
 
-  JsonElement call(String method, Map<String, ?> params, Predicate<TopicRecord> where) {
+  /** Makes a call whose records are packed and attached, and returns the bytes of its response. */
+  byte[] callPacked(String method, Map<String, ?> params, byte[] records, Predicate<TopicRecord> where) {
+    return process.exchange(method, complete(Json.with(params, "packed", "attached")), records, where).attached();
+  }
+
+  private Map<String, Object> complete(Map<String, ?> params) {
     var all = Json.with(params, "target", text("handle"));
     Long deadline = DEADLINE.get();
     if (deadline != null) all.put("timeLeftMs", deadline - System.nanoTime() / 1_000_000);
-    return process.call(method, all, where);
+    return all;
   }
 
   /** Runs the calls of a cleanup, even if a test has left its thread's interrupt flag set. */

@@ -18,6 +18,6 @@ public final class Snapshot {
 
   /** Frees the snapshot's memory before the cluster stops. */
   public void release() {
-    remote.process().call("release", Map.of("handle", remote.text("handle")), null);
+    remote.process().call("release", Map.of("handle", remote.text("handle")));
   }
 }

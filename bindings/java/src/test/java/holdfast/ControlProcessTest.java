@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -33,11 +34,30 @@ class ControlProcessTest {
       for (var each : JsonParser.parseString(Files.readString(Path.of("../exchanges.json"))).getAsJsonArray()) {
         JsonObject exchange = each.getAsJsonObject();
         try {
-          JsonElement result = process.call(Json.text(exchange, "method"), exchange.get("params"), null);
+          JsonElement result = process.call(Json.text(exchange, "method"), exchange.get("params"));
           assertTrue(contains(result, exchange.get("result")), exchange + ": " + result);
         } catch (HoldfastException error) {
           assertEquals(Json.text(exchange, "error"), error.code(), exchange + ": " + error);
         }
+      }
+    }
+  }
+
+  @Test
+  void largeRecordsKeepTheirPartitionAndTimestamp() {
+    try (Cluster cluster = Cluster.start(Options.defaults().brokers(1).topics("t:2"))) {
+      assertEquals(List.of(), cluster.produce("t", List.of(), Map.of()));
+      String value = "\n#1\né".repeat(50_000);
+      Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
+      NewRecord large = NewRecord.of(value).partition(1).timestamp(now).header("é", "a").key("");
+      assertEquals(
+          List.of(new Position(1, 0), new Position(0, 0), new Position(1, 1)),
+          cluster.produce("t", large, NewRecord.tombstone(), large));
+      TopicRecord last = cluster.records("t").get(2);
+      assertEquals(List.of("", value, now), List.of(last.keyText(), last.text(), last.timestamp()));
+      assertEquals(List.of(new Header("é", new byte[] {'a'})), last.headerList());
+      for (NewRecord invalid : List.of(large.partition(-1), large.timestamp(Instant.ofEpochMilli(-1)))) {
+        assertEquals("INVALID_ARGUMENT", assertThrows(HoldfastException.class, () -> cluster.produce("t", invalid)).code());
       }
     }
   }
@@ -56,7 +76,7 @@ class ControlProcessTest {
   @Test
   void theErrorHasTheLastLogLines() {
     try (var process = new ControlProcess(List.of(Installation.controlCommand().get(0), "--no-such-option"))) {
-      String message = assertThrows(HoldfastException.class, () -> process.call("start", Map.of(), null)).getMessage();
+      String message = assertThrows(HoldfastException.class, () -> process.call("start", Map.of())).getMessage();
       assertTrue(message.contains("--no-such-option"), message);
     }
   }

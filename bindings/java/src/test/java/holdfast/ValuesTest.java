@@ -36,7 +36,7 @@ class ValuesTest {
     var order = new Order(Instant.EPOCH, Instant.EPOCH.atOffset(ZoneOffset.UTC), slots, ZoneId.of("Asia/Tokyo"), null);
     String json = "{'at':'1970-01-01T00:00:00Z','local':'1970-01-01T00:00:00Z','slots':{'1970-01-01':'PT1H'},"
         + "'zone':'Asia/Tokyo','paid':null}";
-    assertEquals(json.replace('\'', '"'), NewRecord.json(order).fields.get("value"));
+    assertEquals(json.replace('\'', '"'), new String(NewRecord.json(order).value, UTF_8));
     assertEquals(order, recordWith(json.replace('\'', '"')).json(Order.class));
     var error = assertThrows(JsonSyntaxException.class, () -> recordWith("{\"at\":5}").json(Order.class));
     assertEquals("$.at is 5, but must be an ISO 8601 string for the type Instant.", error.getMessage());
@@ -47,7 +47,7 @@ class ValuesTest {
     String json = "{\"id\":9223372036854775807,\"parent\":null,\"others\":{\"1\":[18446744073709551615,7,1.5]}}";
     var ids = new Ids(Long.MAX_VALUE, null, Map.of(1L, List.of(new BigInteger("18446744073709551615"), 7L, 1.5)));
     assertEquals(ids, recordWith(json).json(Ids.class));
-    assertEquals(json, NewRecord.json(ids).fields.get("value"));
+    assertEquals(json, new String(NewRecord.json(ids).value, UTF_8));
     for (String id : List.of("9007199254740993.0", "\"9007199254740993\"")) {
       assertEquals(9007199254740993L, recordWith(id).json(Long.class));
     }
