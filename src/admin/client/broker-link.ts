@@ -127,20 +127,22 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
 
   /**
    * Sends a request using the highest version that both sides support, but at most `maxVersion`.
-   * Rejects if no response data arrives for `timeoutMs`, not counting throttle time.
+   * Rejects if no response data arrives for `timeoutMs`, not counting throttle time. A large response is received
+   * in `memory` if it fits. After a rejection, that may still happen, so the caller must not use `memory` again.
    */
   call<A extends Api>(
     api: A,
     request: Input<A["request"]>,
     timeoutMs = 30_000,
     maxVersion = 99,
+    memory?: Uint8Array,
   ): Promise<ResponseOf<A>> {
     const version = Math.min(this.requireVersion(api), maxVersion);
     const wouldWait = this.throttle.api !== api && this.throttle.remainingMs() > MAX_SHARED_THROTTLE_MS;
     if (this.isOpen && (wouldWait || (this.isShared && COORDINATOR_APIS.test(api.name))))
-      return this.secondLink().then((link) => link.call(api, request, timeoutMs, maxVersion));
+      return this.secondLink().then((link) => link.call(api, request, timeoutMs, maxVersion, memory));
     const { denials } = this.runtime;
-    if (denials === undefined) return this.send(api, version, request, timeoutMs);
+    if (denials === undefined) return this.send(api, version, request, timeoutMs, memory);
     return denials.call(api, request, (sent, body) =>
       this.send(sent, sent.key === api.key ? version : this.requireVersion(sent), body, timeoutMs),
     );
@@ -229,15 +231,16 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     version: number,
     body: Input<A["request"]>,
     timeoutMs: number,
+    memory?: Uint8Array,
   ): Promise<ResponseOf<A>> {
-    if (!this.isOpen || !this.throttle.isHolding) return this.sendNow(api, version, body, timeoutMs);
+    if (!this.isOpen || !this.throttle.isHolding) return this.sendNow(api, version, body, timeoutMs, memory);
     const excess = this.throttle.excess();
     if (excess !== null) {
       // A new connection will find out whether the quota has been raised.
       this.close();
       return Promise.reject(excess);
     }
-    return this.throttle.ended().then(() => this.sendNow(api, version, body, timeoutMs));
+    return this.throttle.ended().then(() => this.sendNow(api, version, body, timeoutMs, memory));
   }
 
   private sendNow<A extends Api>(
@@ -245,6 +248,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     version: number,
     body: Input<A["request"]>,
     timeoutMs: number,
+    memory: Uint8Array | undefined,
   ): Promise<ResponseOf<A>> {
     if (this.closeReason !== null) return Promise.reject(this.closeReason);
     const sentMs = this.runtime.wallMs();
@@ -271,6 +275,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
       const request: PendingRequest = {
         api,
         version,
+        memory,
         resolve: (response) => {
           timer.cancel();
           watch?.cancel();

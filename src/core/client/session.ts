@@ -14,6 +14,8 @@ import type { Input } from "../protocol/schema.ts";
 export interface SentRequest {
   readonly api: Api;
   readonly version: number;
+  /** Memory in which a large response is received if it fits. Only for a peer with `keepsResponses`. */
+  readonly memory?: Uint8Array | undefined;
 }
 
 /**
@@ -166,7 +168,9 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
     }
     const { bufferedBytes, unfinishedBytes } = this.reader;
     if (!this.keepsResponses || this.isClosed || unfinishedBytes === 0) return;
-    const memory = this.connection.makeRoom?.(bufferedBytes, unfinishedBytes - bufferedBytes);
+    // Responses arrive in the order of their requests.
+    const [oldest] = this.pending.values();
+    const memory = this.connection.makeRoom?.(bufferedBytes, unfinishedBytes - bufferedBytes, oldest?.memory);
     if (memory) this.reader.moveTo(memory);
   }
 

@@ -93,9 +93,10 @@ export interface Connection {
   /**
    * Returns `headBytes` of new memory, directly behind which the next `restBytes` will be received; null if that is not
    * possible. The receiver of a large message moves its beginning there, and so need not copy the rest. It calls this
-   * within `onData`, and never if it uses `recycle`.
+   * within `onData`, and never if it uses `recycle`. If the message fits into `memory`, that is used instead of new
+   * memory, and nothing else is received there.
    */
-  makeRoom?(headBytes: number, restBytes: number): Uint8Array | null;
+  makeRoom?(headBytes: number, restBytes: number, memory?: Uint8Array): Uint8Array | null;
   /**
    * Frees the whole buffer of `bytes` immediately instead of leaving it to the garbage collector.
    * The buffer must not be used afterwards.

@@ -269,6 +269,41 @@ test("a large message that its receiver has made room for arrives whole in that 
   assert.ok(frames.every(({ buffer, length }) => length < 100 || rooms.has(buffer)));
 });
 
+test("large messages arrive in the receiver's own memory if they fit, and nothing else does", async () => {
+  const { client, server } = await pair();
+  const sizes = [1_000_000, 10, 2_000_001, 900_000, 2_000_000, 100_000, 1_500_000, 20];
+  const messages = sizes.map((bytes) => randomBytes(bytes));
+  const reader = new FrameReader(3_000_000);
+  const memory = new Uint8Array(2_000_000);
+  const lent: Buffer[] = [];
+  const frames: Uint8Array[] = [];
+  client.onBytes = (piece) => {
+    reader.push(piece);
+    for (let frame = reader.next(); frame !== null; frame = reader.next()) {
+      const isLent = frame.buffer === memory.buffer;
+      const kept = isLent ? Buffer.from(frame) : frame;
+      if (isLent) lent.push(kept as Buffer);
+      if (isLent) memory.fill(0);
+      frames.push(kept);
+    }
+    const { bufferedBytes, unfinishedBytes } = reader;
+    const room = client.connection?.makeRoom?.(bufferedBytes, unfinishedBytes - bufferedBytes, memory);
+    if (room) reader.moveTo(room);
+  };
+  server.connection?.send(
+    messages.flatMap((each) => [Buffer.from(each.length.toString(16).padStart(8, "0"), "hex"), each]),
+  );
+  await client.waitUntil(() => frames.length === messages.length);
+  client.connection?.destroy();
+  await server.waitUntil(() => server.closed);
+  assert.ok(messages.every((each, at) => each.equals(frames[at])));
+  assert.deepEqual(
+    lent.map(({ length }) => length),
+    [1_000_000, 900_000, 2_000_000, 1_500_000],
+  );
+  assert.ok(memory.every((byte) => byte === 0));
+});
+
 test("connecting to a closed port fails with an error code, whether by address or by host name", async () => {
   const testListener = new TestListener();
   const port = await testListener.port;

@@ -102,6 +102,8 @@ export class SocketReader {
   private maxRecycledBytes: number = LARGE_BUFFER_BYTES;
   /** Buffer for the next read; undefined if the buffer has not changed. */
   private next: Uint8Array | undefined = undefined;
+  /** The buffer in which reads continue once the receiver's memory is full; null unless they go into such memory. */
+  private interrupted: Uint8Array | null = null;
 
   constructor(buffers: ReceiveBuffers) {
     this.buffers = buffers;
@@ -159,10 +161,18 @@ export class SocketReader {
   }
 
   /** See `Connection.makeRoom`. */
-  makeRoom(headBytes: number, restBytes: number): Uint8Array | null {
+  makeRoom(headBytes: number, restBytes: number, lent?: Uint8Array): Uint8Array | null {
     // A message that ends in the current buffer, or soon after it, is not worth a buffer of its own.
     if (!this.hasOwnBuffer || restBytes <= this.buffer.length || restBytes < MIN_REMAINING_BYTES) return null;
-    const memory = allocate(headBytes + restBytes + MIN_REMAINING_BYTES);
+    const fits = lent !== undefined && headBytes + restBytes <= lent.length;
+    const memory = fits
+      ? lent.subarray(0, headBytes + restBytes)
+      : allocate(headBytes + restBytes + MIN_REMAINING_BYTES);
+    if (fits) {
+      // The beginning of the message moves, so its place is free for the next one.
+      const { buffer, byteOffset } = this.buffer;
+      this.interrupted = new Uint8Array(buffer, Math.max(0, byteOffset - headBytes));
+    }
     this.ownBufferReads = 0;
     this.buffer = this.next = memory.subarray(headBytes);
     return memory.subarray(0, headBytes);
@@ -190,8 +200,13 @@ export class SocketReader {
    * after each read.
    */
   nextBuffer(): Uint8Array | undefined {
+    if (this.interrupted !== null && this.buffer.length === 0) {
+      this.buffer = this.next = this.interrupted;
+      this.interrupted = null;
+      this.ownBufferReads = 0;
+    }
     // A full buffer is replaced only now, because the receiver may have recycled it.
-    if (this.hasOwnBuffer && this.buffer.length < MIN_REMAINING_BYTES) {
+    if (this.hasOwnBuffer && this.interrupted === null && this.buffer.length < MIN_REMAINING_BYTES) {
       if (this.ownBufferReads > MAX_OWN_READS) this.release();
       else if (this.isOwnBufferRetained) this.startOwnBuffer();
       else this.overflow();

@@ -127,8 +127,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask, PacedW
     this.reader.recycle(isUnused && this.isReceiving);
   }
 
-  makeRoom(headBytes: number, restBytes: number): Uint8Array | null {
-    return this.isReceiving ? this.reader.makeRoom(headBytes, restBytes) : null;
+  makeRoom(headBytes: number, restBytes: number, memory?: Uint8Array): Uint8Array | null {
+    return this.isReceiving ? this.reader.makeRoom(headBytes, restBytes, memory) : null;
   }
 
   prioritize(): void {
