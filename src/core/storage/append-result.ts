@@ -20,6 +20,8 @@ export class AppendResult {
   bytes = 0;
   /** Timestamp of the newest record; −1 if there is none. */
   maxTimestamp = -1;
+  /** Whether the log still uses the memory of the appended bytes. It copies all but very large batches. */
+  keepsBytes = false;
 
   reset(logStartOffset: number): void {
     this.error = 0;
@@ -33,6 +35,7 @@ export class AppendResult {
     this.recordCount = 0;
     this.bytes = 0;
     this.maxTimestamp = -1;
+    this.keepsBytes = false;
   }
 
   fail(error: number, message: string | null): this {

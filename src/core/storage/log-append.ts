@@ -209,6 +209,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   log.offsets.onAppended(end);
   log.tail.push(entry);
   context.tail.add(entry);
+  const keepsBytes = entry.bytes === records;
   log.reserve.onAdded(records.length);
   log.snapshots.onAppended(records.length);
   if (!log.flushAfterWrite) context.hasUnflushedAppends = true;
@@ -218,6 +219,7 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   result.lastOffset = end - 1;
   result.bytes = records.length;
   result.maxTimestamp = newestTimestamp;
+  result.keepsBytes = keepsBytes;
   // The log may have failed while rolling to a new segment.
   if (log.failure !== null) result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory went offline.");
 }

@@ -166,21 +166,15 @@ export class PartitionCopy {
       throw new UndoError(message, ErrorCode.KAFKA_STORAGE_ERROR);
     }
     const limit = Math.min(APPEND_BYTES, log.config.segmentBytes);
-    const { tail } = log.context;
     for (let from = 0, to = 0; from < batches.length; from = to) {
       do to += batchBytes(batches, to);
       while (to < batches.length && to + batchBytes(batches, to) - from <= limit);
-      const [before, { keptCount }] = [log.appendEndOffset, tail];
-      const {
-        error,
-        message,
-        recordCount: count,
-        bytes,
-      } = log.appendRestored(batches.subarray(from, to), this.leaderEpoch);
-      // The log copies all but very large batches.
-      if (tail.keptCount !== keptCount) this.memory.abandon();
-      if (error !== ErrorCode.NONE) throw new UndoError(`partition ${partition.index} rejects a batch: ${message}`);
-      partition.onAppended(before, count, bytes);
+      const before = log.appendEndOffset;
+      const result = log.appendRestored(batches.subarray(from, to), this.leaderEpoch);
+      if (result.keepsBytes) this.memory.abandon();
+      if (result.error !== ErrorCode.NONE)
+        throw new UndoError(`partition ${partition.index} rejects a batch: ${result.message}`);
+      partition.onAppended(before, result.recordCount, result.bytes);
     }
   }
 
