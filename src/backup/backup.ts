@@ -12,6 +12,7 @@ import type { Digest } from "../core/ports/index.ts";
 import { baseOffset, lastOffset } from "../core/protocol/records/batch.ts";
 import { SCHEMAS_TOPIC } from "../core/replication/conditional-append.ts";
 import { ExitCode, Failure } from "../runtime/failure.ts";
+import { Lanes } from "./lanes.ts";
 import { inParallel } from "./parallel.ts";
 import { DAMAGE_ADVICE, Repository } from "./repository.ts";
 import { requireRestorable } from "./restored-records.ts";
@@ -25,6 +26,7 @@ export class Backup extends SavedCluster<Manifest> {
   /** The topics that were tiered. A restore writes all their records to the disks, and makes them ordinary topics. */
   readonly tieredTopics: readonly string[];
   private readonly repository: Repository;
+  private readonly lanes: Lanes;
 
   /** With any `topics`, all others are left out, except for those of the coordinators and the schemas. */
   protected constructor(
@@ -55,6 +57,7 @@ export class Backup extends SavedCluster<Manifest> {
       ports,
     );
     this.repository = repository;
+    this.lanes = new Lanes(repository.store);
     this.tieredTopics = [...this.image.topics.byName.keys()].filter((topic) => isTieredTopic(image, topic)).sort();
     for (const { name: topic, id: topicId, partitions } of this.image.topics.byId.values()) {
       for (const { index: partition } of partitions) {
@@ -76,28 +79,21 @@ export class Backup extends SavedCluster<Manifest> {
 
   /** Reads everything that a restore would read. Returns the first problem of each damaged log. */
   async verify(): Promise<string[]> {
-    const problems: string[] = [];
-    for (const log of this.manifest.logs) {
+    const problems = await inParallel(this.manifest.logs, this.repository.store.lanes ?? 1, async (log) => {
       try {
         await this.readRestored(log, () => undefined);
+        return [];
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
-        problems.push(error.message);
+        return [error.message];
       }
-    }
-    return [...new Set(problems)];
+    });
+    return [...new Set(problems.flat())];
   }
 
   override async readMany(targets: readonly LogTarget[]): Promise<void> {
-    const { repository } = this;
     const feeds = targets.map((target) => new LogFeed(target, this.ports.digest));
-    await inParallel(feeds, repository.store.lanes ?? 1, async (feed) => {
-      const { log } = feed.target;
-      for (const chunk of log.chunks.slice(log.chunks.findLastIndex(({ end }) => end <= feed.end) + 1)) {
-        await feed.take(await repository.read(chunk, nameOf(log)));
-        this.onProgress?.(chunk.bytes);
-      }
-    });
+    await this.readChunks(feeds);
     await this.readRounds(feeds);
     for (const {
       isDone,
@@ -106,6 +102,26 @@ export class Backup extends SavedCluster<Manifest> {
     } of feeds)
       if (!isDone)
         throw new Failure(`${nameOf(log)}: the records end at offset ${end} instead of ${log.end}.`, DAMAGE_ADVICE);
+  }
+
+  /** Reads several chunks at a time, even of one log, and passes each log's chunks on in order. */
+  private async readChunks(feeds: readonly LogFeed[]): Promise<void> {
+    const { repository, lanes } = this;
+    const wanted = feeds.flatMap((feed) => {
+      const { chunks } = feed.target.log;
+      return chunks.slice(chunks.findLastIndex(({ end }) => end <= feed.end) + 1).map((chunk) => ({ feed, chunk }));
+    });
+    const latest = new Map<LogFeed, Promise<void>>();
+    await inParallel(wanted, repository.store.lanes ?? 1, ({ feed, chunk }) => {
+      const previous = latest.get(feed);
+      const passed = lanes.use(chunk.bytes, async (memory) => {
+        // An error of the previous chunk takes precedence.
+        await feed.take(await repository.read(chunk, nameOf(feed.target.log), { memory }).finally(() => previous));
+        this.onProgress?.(chunk.bytes);
+      });
+      latest.set(feed, passed);
+      return passed;
+    });
   }
 
   /** Reads the batches that follow the chunks. */

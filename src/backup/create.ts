@@ -1,6 +1,6 @@
 import type { Admin } from "../admin/admin.ts";
 import { type Cut, type CutLog, type CutSource, Cutter } from "../admin/backup/cut.ts";
-import { CHUNK_BYTES, type CopyContext, type EarlierLog, LogCopy } from "../admin/backup/log-copy.ts";
+import { type CopyContext, type EarlierLog, LogCopy } from "../admin/backup/log-copy.ts";
 import { LogReader } from "../admin/backup/log-reader.ts";
 import { keyOf, type LogName, type Manifest, type SavedLog } from "../admin/backup/manifest.ts";
 import { newUuid } from "../cluster/engines/meta-properties.ts";
@@ -12,6 +12,7 @@ import { Failure, NoResponseFailure } from "../runtime/failure.ts";
 import { RELEASE } from "../runtime/release.ts";
 import { isCompacted } from "./early-deletions.ts";
 import { History, listText } from "./history.ts";
+import { Lanes } from "./lanes.ts";
 import { ObjectFiles } from "./object-files.ts";
 import { inParallel } from "./parallel.ts";
 import { Damage, ownerOfFiles, Repository } from "./repository.ts";
@@ -21,6 +22,7 @@ import { unrecordedText } from "./room.ts";
 import { endOf } from "./rounds/round.ts";
 import { Timeline } from "./rounds/timeline.ts";
 import { type BackupStore, PlaceFull } from "./store.ts";
+import { Uploads } from "./uploads.ts";
 
 const MAX_PASSES = 20;
 /** Pause before the third pass, in ms. Later pauses are multiples of it. */
@@ -127,6 +129,12 @@ async function addBackup(
 ): Promise<Omit<CreatedBackup, "removals">> {
   let copiedBytes = 0;
   const files = await writer.openObjects();
+  const { store } = writer.repository;
+  const count = (bytes: number): void => {
+    copiedBytes += bytes;
+    options.onProgress?.(bytes);
+  };
+  const lanes = new Lanes(store);
   const context: CopyContext = {
     admin,
     reader: new LogReader(admin, loadDigest()),
@@ -138,16 +146,15 @@ async function addBackup(
         .read(object, "")
         .catch((error: unknown) => (error instanceof Damage ? null : Promise.reject(error))),
     rewrite: (bytes) => files.write(bytes),
+    newUploads: () => new Uploads(files, lanes, count),
     write(bytes) {
-      copiedBytes += bytes.length;
-      options.onProgress?.(bytes.length);
+      count(bytes.length);
       return files.write(bytes);
     },
   };
   const { damaged, to: readBackTo } = await history.readBack(files, firstCut, options);
   const earlier = history.logs(files, options.full !== true);
-  const { lanes = 1 } = writer.repository.store;
-  const { cut, copies } = await copyLogs(context, { take: options.take, lanes }, firstCut, earlier);
+  const { cut, copies } = await copyLogs(context, { take: options.take, lanes: store.lanes ?? 1 }, firstCut, earlier);
   await history.requireSameCluster(cut);
   const lost = new Map<number, string[]>();
   const addLost = (id: number, what: string): void => void lost.set(id, [...(lost.get(id) ?? []), what]);
@@ -224,7 +231,6 @@ async function copyLogs(
   earlier: ReadonlyMap<string, readonly EarlierLog[]>,
 ): Promise<{ cut: OrderedCut; copies: LogCopy[] }> {
   const started = new Map<string, LogCopy>();
-  const buffers = Array.from({ length: lanes }, () => new Uint8Array(CHUNK_BYTES));
   const copyOf = (log: CutLog): LogCopy => {
     const copy = started.get(keyOf(log)) ?? new LogCopy(context, earlier.get(keyOf(log)) ?? []);
     started.set(keyOf(log), copy);
@@ -233,10 +239,10 @@ async function copyLogs(
   const advance = async (logs: readonly CutLog[]): Promise<string | null> => {
     let problem: string | null = null;
     const silent = new Set<number>();
-    await inParallel(logs, lanes, async (log, lane) => {
+    await inParallel(logs, lanes, async (log) => {
       if (silent.has(log.leader)) return;
       try {
-        problem = (await copyOf(log).advance(log, buffers[lane])) ?? problem;
+        problem = (await copyOf(log).advance(log)) ?? problem;
       } catch (error) {
         if (!(error instanceof NoResponseFailure)) throw error;
         // Do not wait for the same broker again for each of its partitions.

@@ -21,8 +21,8 @@ export abstract class ObjectBackups<Objects extends ObjectStore> implements Back
     return new Map(own.map(([name, size]) => [`${folder}/${name}`, size]));
   }
 
-  get(name: string): Promise<Uint8Array | null> {
-    return this.at(name, () => this.objects.get(name).catch(ignoreMissingPlace));
+  get(name: string, memory?: Uint8Array): Promise<Uint8Array | null> {
+    return this.at(name, () => this.objects.get(name, memory).catch(ignoreMissingPlace));
   }
 
   put(name: string, bytes: Uint8Array): Promise<void> {

@@ -1,4 +1,5 @@
 import { type Manifest, objectsOf, type StoredObject, sha256Of } from "../admin/backup/manifest.ts";
+import { Lanes } from "./lanes.ts";
 import { type BackupStore, fits, OBJECTS, REPAIRS } from "./store.ts";
 
 export function objectName({ sha256 }: StoredObject): string {
@@ -13,6 +14,7 @@ export class ObjectFiles {
   /** The size of each object's newest file, by the object's name. */
   readonly sizes: Map<string, number>;
   private readonly store: BackupStore;
+  private readonly readLanes: Lanes;
   /** The files in `repairs/`, oldest first, by the name of their object. */
   private readonly repairs = new Map<string, string[]>();
   /** The objects that `has` did not find. */
@@ -22,6 +24,7 @@ export class ObjectFiles {
 
   private constructor(store: BackupStore, originals: Map<string, number>, repairs: Map<string, number>) {
     this.store = store;
+    this.readLanes = new Lanes(store);
     this.sizes = originals;
     for (const [file, size] of [...repairs].sort(([a], [b]) => numberOf(a) - numberOf(b))) this.add(file, size);
   }
@@ -50,19 +53,28 @@ export class ObjectFiles {
   async isIntact(object: StoredObject): Promise<boolean> {
     if (!this.has(object)) return false;
     const name = objectName(object);
-    const bytes = await this.store.get(this.filesOf(name).at(-1) as string);
-    if (sha256Of(bytes ?? "") === object.sha256) return true;
+    const sha256 = await this.readLanes.use(object.bytes, async (memory) => {
+      const bytes = await this.store.get(this.filesOf(name).at(-1) as string, memory);
+      return bytes === null ? null : sha256Of(bytes);
+    });
+    if ((sha256 ?? sha256Of("")) === object.sha256) return true;
     this.sizes.set(name, 0);
     // A full place must still be freed, and the next rotation would read the object again.
-    if (bytes !== null) await fits(this.repair(object, new Uint8Array(0)));
+    if (sha256 !== null) await fits(this.repair(object, new Uint8Array(0)));
     return false;
   }
 
   /** Stores an object, unless the place has an intact copy. */
   async write(bytes: Uint8Array): Promise<StoredObject> {
-    const object = { sha256: sha256Of(bytes), bytes: bytes.length };
-    await this.writes.getOrInsertComputed(object.sha256, () => this.ensure(object, bytes));
+    const { object, stored } = this.startWrite(bytes);
+    await stored;
     return object;
+  }
+
+  /** Like `write`, but names the object immediately. `bytes` must not change until it is stored. */
+  startWrite(bytes: Uint8Array): { object: StoredObject; stored: Promise<void> } {
+    const object = { sha256: sha256Of(bytes), bytes: bytes.length };
+    return { object, stored: this.writes.getOrInsertComputed(object.sha256, () => this.ensure(object, bytes)) };
   }
 
   private async ensure(object: StoredObject, bytes: Uint8Array): Promise<void> {

@@ -1,21 +1,20 @@
 /**
  * Calls `work` for each item, up to `limit` at a time, and returns the results in the order of the items. After an
- * error it starts no more, and throws that error once the others have ended. `lane` is below `limit`, and is not
- * shared by two running calls.
+ * error it starts no more, and throws that error once the others have ended.
  */
 export async function inParallel<T, R>(
   items: readonly T[],
   limit: number,
-  work: (item: T, lane: number) => Promise<R>,
+  work: (item: T) => Promise<R>,
 ): Promise<R[]> {
   const results: R[] = [];
   const errors: unknown[] = [];
   let next = 0;
-  const lanes = Array.from({ length: limit }, async (_, lane) => {
+  const lanes = Array.from({ length: limit }, async () => {
     try {
       while (next < items.length && errors.length === 0) {
         const index = next++;
-        results[index] = await work(items[index], lane);
+        results[index] = await work(items[index]);
       }
     } catch (error) {
       errors.push(error);

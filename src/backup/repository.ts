@@ -76,9 +76,13 @@ export class Repository {
     return manifest;
   }
 
-  /** Returns an object's bytes. Throws a `Damage`. */
-  async read(object: StoredObject, what: string, name = objectName(object)): Promise<Uint8Array> {
-    const bytes = await this.store.get(name);
+  /** Returns an object's bytes, which may be in `memory`. Throws a `Damage`. */
+  async read(
+    object: StoredObject,
+    what: string,
+    { name = objectName(object), memory }: { name?: string; memory?: Uint8Array } = {},
+  ): Promise<Uint8Array> {
+    const bytes = await this.store.get(name, memory);
     if (bytes !== null && sha256Of(bytes) === object.sha256) return bytes;
     const repaired = name === objectName(object) ? await readRepaired(this.store, object) : null;
     if (repaired !== null) return repaired;

@@ -14,8 +14,8 @@ export interface BackupStore {
   readonly lanes?: number;
   /** Returns the sizes of the objects directly in `folder`, by their full names. */
   list(folder: string): Promise<Map<string, number>>;
-  /** Returns an object, or null if it does not exist. */
-  get(name: string): Promise<Uint8Array | null>;
+  /** Returns an object, or null if it does not exist. It may be read into `memory`, if it fits. */
+  get(name: string, memory?: Uint8Array): Promise<Uint8Array | null>;
   /** Stores an object atomically and durably. */
   put(name: string, bytes: Uint8Array): Promise<void>;
   /** Like `put`, but leaves an existing object unchanged. Returns false if there is one, perhaps from a retry. */

@@ -8,8 +8,10 @@ import { ProducerTransaction } from "../../src/admin/records/producer-transactio
 import { clusterStatus } from "../../src/admin/status.ts";
 import { Backup } from "../../src/backup/backup.ts";
 import { createBackup } from "../../src/backup/create.ts";
+import { objectName } from "../../src/backup/object-files.ts";
 import { GRACE_MS, RepositoryWriter } from "../../src/backup/repository-writer.ts";
 import { restoredRecords } from "../../src/backup/restored-records.ts";
+import { Failure } from "../../src/runtime/failure.ts";
 import { Scene } from "./backup-scene.ts";
 
 test("status shows the age of the last backup and reports an overdue one, and a restore drops the time", async () => {
@@ -156,4 +158,43 @@ test("through public APIs, a cut is complete only while nothing is open or writt
   const { image } = await Backup.open(scene.store);
   assert.deepEqual(image.topics.byName.get("orders")?.partitions[0].replicas, [7]);
   assert.ok(image.producerIds.nextProducerId > 0);
+});
+
+test("one partition uses several lanes of a slow store, and a failed upload leaves nothing behind", async () => {
+  const scene = await Scene.start();
+  const { simulated } = scene;
+  const store = Object.assign(scene.store, { lanes: 4 });
+  await simulated.admin(async (admin) => {
+    for (let at = 0; at < 9; at++) await scene.write(admin, "orders", "k", String(at).repeat(1_000_000));
+    let [running, most] = [0, 0];
+    const slowly = async (name: string): Promise<void> => {
+      if (!name.startsWith("objects/")) return;
+      most = Math.max(most, ++running);
+      await admin.runtime.pause(2000);
+      running--;
+    };
+    store.beforePut = (name, bytes) => {
+      if (bytes.length > 1_000_000 && bytes.length < 2_000_000) throw new Failure("The last chunk is refused.");
+      return slowly(name);
+    };
+    await assert.rejects(createBackup(admin, store), /The last chunk is refused/);
+    assert.deepEqual([running, (await store.list("objects")).size], [0, 0]);
+
+    [store.beforePut, most] = [slowly, 0];
+    await createBackup(admin, store);
+    assert.equal(most, 3);
+
+    const get = store.get.bind(store);
+    [store.get, most] = [(name) => slowly(name).then(() => get(name)), 0];
+    assert.deepEqual(await (await Backup.open(store)).verify(), []);
+    assert.equal(most, 3);
+
+    const [{ chunks }] = (await Backup.open(store)).manifest.logs.filter((log) => log.chunks.length === 3);
+    const [, second, third] = chunks.map(objectName);
+    store.objects.delete(second);
+    store.objects.delete(third);
+    store.get = (name) => (name === second ? slowly(name).then(() => get(name)) : get(name));
+    const problems = await (await Backup.open(store)).verify();
+    assert.match(problems.join(), new RegExp(`^orders-\\d: ${second} is missing\\.$`), "the first problem in the log");
+  });
 });

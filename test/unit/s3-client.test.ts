@@ -68,6 +68,18 @@ for (const hasMd5Etags of [true, false]) {
   });
 }
 
+test("an object is read into the caller's memory if it fits, and is whole if it does not", async (context) => {
+  const { client } = await setUp(context);
+  const bytes = LARGE.subarray(0, 300_000);
+  await client.put("object", bytes);
+  for (const size of [0, 150_000, 299_999, 300_000, 400_000]) {
+    const memory = new Uint8Array(size + 7).subarray(7);
+    const read = await client.get("object", memory);
+    assert.ok(read.equals(bytes), String(size));
+    assert.equal(read.buffer === memory.buffer, size >= bytes.length);
+  }
+});
+
 test("an object that the server acknowledges but does not store is sent again", async (context) => {
   const { s3, client } = await setUp(context);
   s3.once(isPut, ({ response }) => response.end());

@@ -6,13 +6,29 @@ import type { Admin } from "../admin.ts";
 import { type Comparison, checkedBatches, compareLastBatch, hasDeleteHorizon } from "./batches.ts";
 import { type CutLog, isSameLeader, type Leadership } from "./cut.ts";
 import { type LogReader, OutdatedCut, RemoteUnreadable } from "./log-reader.ts";
-import { type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.ts";
+import { CHUNK_BYTES, type Chunk, type MissingRecords, type SavedLog, type StoredObject, sizeOf } from "./manifest.ts";
 
-export const CHUNK_BYTES = 4 * 1024 * 1024;
 /** A last chunk below this size is copied again with the new records, so that small files do not pile up. */
 const SMALL_CHUNK_BYTES = 64 * 1024;
 /** So are this many last chunks if they fit into one. */
 const MERGED_CHUNKS = 8;
+
+/** The memory in which a chunk is assembled. */
+export interface ChunkDraft {
+  readonly memory: Uint8Array;
+  /** Starts to store the first `length` bytes, and releases the memory afterwards. */
+  store(length: number): StoredObject;
+  /** Releases the memory without storing anything. */
+  discard(): void;
+}
+
+/** Stores the chunks of one log in the background. */
+export interface ChunkUploads {
+  /** Waits for memory of at least `bytes` and `CHUNK_BYTES`. Throws if an earlier chunk could not be stored. */
+  startChunk(bytes: number): Promise<ChunkDraft>;
+  /** Waits for the chunks that are being stored. Throws if any chunk could not be stored. */
+  flush(): Promise<void>;
+}
 
 /** The resources that the copies of all logs share. */
 export interface CopyContext {
@@ -22,6 +38,7 @@ export interface CopyContext {
   readonly isLocalOnly: boolean;
   /** Whether to copy another Kafka's compacted logs again. It does not tell whether it has compacted them since. */
   readonly distrustsForeign: boolean;
+  newUploads(): ChunkUploads;
   write(bytes: Uint8Array): Promise<StoredObject>;
   /** Like `write`, for records that the store already had. They do not count as copied. */
   rewrite(bytes: Uint8Array): Promise<StoredObject>;
@@ -116,11 +133,8 @@ export class LogCopy {
     this.omission = context.isLocalOnly ? "local-only" : null;
   }
 
-  /**
-   * Extends the copy to a cut, and assembles its chunks in `buffer`. Returns null if it then matches that cut, or else
-   * why a later cut is needed.
-   */
-  async advance(log: CutLog, buffer: Uint8Array): Promise<string | null> {
+  /** Extends the copy to a cut. Returns null if it then matches that cut, or else why a later cut is needed. */
+  async advance(log: CutLog): Promise<string | null> {
     if (log.batches !== undefined) {
       const last = { end: log.highWatermark, lastEpoch: 0, lastCrc: 0 };
       [this.start, this.chunks] = [0, last.end === 0 ? [] : [{ ...(await this.context.write(log.batches)), ...last }]];
@@ -134,7 +148,7 @@ export class LogCopy {
       await this.dropOutdated(log);
       if (this.chunks.length === 0)
         [this.origin, this.compaction] = [{ log, at: instantOf(this.context.admin) }, compactionOf(log)];
-      await this.copy(log, buffer);
+      await this.copy(log);
       if (this.chunks.at(-1)?.end === log.highWatermark && gapCount(this.chunks) === earlierGaps) this.hasGaps = false;
       // A removed record may have been replaced by one beyond this cut, but not beyond the next.
       return this.hasGaps ? `${nameOf(log)} was compacted while it was copied.` : null;
@@ -145,7 +159,7 @@ export class LogCopy {
       // A gap could hide a transaction's marker, so the copy gives up the readable remote records too.
       this.omission = "unreadable";
       this.start = Number.POSITIVE_INFINITY;
-      return this.advance(log, buffer);
+      return this.advance(log);
     }
   }
 
@@ -242,52 +256,56 @@ export class LogCopy {
   }
 
   private async compare(chunk: Chunk, log: CutLog): Promise<Comparison> {
-    const [batch] = await this.fetch(log, chunk.end - 1, 1);
-    return compareLastBatch(chunk, batch);
+    const offset = chunk.end - 1;
+    return compareLastBatch(chunk, await this.context.reader.fetchBatch(log, offset, offset < this.localStart));
   }
 
-  private async copy(log: CutLog, buffer: Uint8Array): Promise<void> {
+  private async copy(log: CutLog): Promise<void> {
+    const { context } = this;
     let end = this.chunks.at(-1)?.end ?? this.start;
+    const uploads = context.newUploads();
+    let draft = null as ChunkDraft | null;
     let [length, lastEpoch, lastCrc, gaps, hasHorizon] = [0, -1, 0, 0, false];
-    const store = async (bytes: Uint8Array): Promise<void> => {
-      if (bytes.length === 0) return;
+    const store = (): void => {
+      if (draft === null) return;
       const cleaning = { ...(gaps > 0 && { gaps }), ...(hasHorizon && { hasHorizon }) };
       const first = this.chunks.length === 0 && this.start > 0 && { start: this.start };
-      this.chunks.push({ ...(await this.context.write(bytes)), end, lastEpoch, lastCrc, ...cleaning, ...first });
-      [length, gaps, hasHorizon] = [0, 0, false];
+      this.chunks.push({ ...draft.store(length), end, lastEpoch, lastCrc, ...cleaning, ...first });
+      [draft, length, gaps, hasHorizon] = [null, 0, 0, false];
     };
-    for (let isDone = end >= log.highWatermark; !isDone;) {
-      const from = end;
-      for (const batch of await this.fetch(log, from, CHUNK_BYTES)) {
-        const first = baseOffset(batch, 0);
-        const next = lastOffset(batch, 0) + 1;
-        if (first > end || recordCount(batch, 0) < next - first) this.hasGaps = true;
-        // The next pass starts over, so the rest would be copied in vain.
-        if (this.hasGaps && this.origin === null) return;
-        isDone = next >= log.highWatermark;
-        if (next > log.highWatermark) {
-          this.hasGaps = true;
-          break;
-        }
-        if (length + batch.length > buffer.length) await store(buffer.subarray(0, length));
-        gaps += next - Math.min(first, end) - recordCount(batch, 0);
-        hasHorizon ||= hasDeleteHorizon(batch);
-        end = next;
-        lastEpoch = partitionLeaderEpoch(batch, 0);
-        lastCrc = crc(batch, 0);
-        if (batch.length > buffer.length) await store(batch);
-        else {
-          buffer.set(batch, length);
+    try {
+      for (let isDone = end >= log.highWatermark; !isDone;) {
+        const from = end;
+        for (const batch of await context.reader.fetch(log, from, from < this.localStart)) {
+          const first = baseOffset(batch, 0);
+          const next = lastOffset(batch, 0) + 1;
+          if (first > end || recordCount(batch, 0) < next - first) this.hasGaps = true;
+          // The next pass starts over, so the rest would be copied in vain.
+          if (this.hasGaps && this.origin === null) return;
+          isDone = next >= log.highWatermark;
+          if (next > log.highWatermark) {
+            this.hasGaps = true;
+            break;
+          }
+          if (length + batch.length > CHUNK_BYTES) store();
+          draft ??= await uploads.startChunk(batch.length);
+          draft.memory.set(batch, length);
           length += batch.length;
+          gaps += next - Math.min(first, end) - recordCount(batch, 0);
+          hasHorizon ||= hasDeleteHorizon(batch);
+          end = next;
+          lastEpoch = partitionLeaderEpoch(batch, 0);
+          lastCrc = crc(batch, 0);
+          if (length > CHUNK_BYTES) store();
+          if (isDone) break;
         }
-        if (isDone) break;
+        if (!isDone && end <= from) throw new OutdatedCut(`${nameOf(log)} has no records at offset ${from}.`);
       }
-      if (!isDone && end <= from) throw new OutdatedCut(`${nameOf(log)} has no records at offset ${from}.`);
+      store();
+    } finally {
+      draft?.discard();
+      // A backup that has failed removes its objects, so none may arrive afterwards.
+      await uploads.flush();
     }
-    await store(buffer.subarray(0, length));
-  }
-
-  private fetch(log: CutLog, offset: number, maxBytes: number): Promise<Iterable<Uint8Array>> {
-    return this.context.reader.fetch(log, offset, maxBytes, offset < this.localStart);
   }
 }

@@ -8,12 +8,15 @@ import { type Admin, throwIfError } from "../admin.ts";
 import type { BrokerLink } from "../client/broker-link.ts";
 import { callFetch, LAST_FETCH_WITH_NAMES } from "../records/fetch-records.ts";
 import { EARLIEST_LOCAL, listOffsets } from "../records/partition-offsets.ts";
+import type { ReadLink } from "../records/record-source.ts";
 import { checkedBatches } from "./batches.ts";
 import type { CutLog } from "./cut.ts";
 
 const FETCH_TIMEOUT_MS = 15_000;
-const SHARED_FETCH_BYTES = 4 * 1024 * 1024;
-const PARTITION_BYTES = 1024 * 1024;
+const FETCH_BYTES = 2 * 1024 * 1024;
+/** Size of the memory for a response, which has a header besides its records. */
+const RESPONSE_BYTES = FETCH_BYTES + 64 * 1024;
+const SHARED_ROOM: Room = { maxBytes: 4 * 1024 * 1024, partitionMaxBytes: 1024 * 1024 };
 const RETRY_PAUSE_MS = 20;
 /** Limits of one read of remote records: its duration in ms, and the number of errors. */
 const PATIENT = { ms: 60_000, errors: 5 } as const;
@@ -23,6 +26,13 @@ const IMPATIENT = { ms: 2_000, errors: 1 } as const;
 interface Position {
   readonly log: CutLog;
   readonly offset: number;
+}
+
+/** The size limits of a fetch, and the memory for its response. */
+interface Room {
+  readonly maxBytes: number;
+  readonly partitionMaxBytes?: number;
+  readonly memory?: Uint8Array;
 }
 
 /** Thrown if a log has changed since the cut, for example by an election or by retention. */
@@ -37,6 +47,8 @@ export class LogReader {
   highestProducerId = -1;
   private readonly admin: Admin;
   private readonly digest: Digest;
+  /** Memory of earlier responses. New memory for each would pile up until the garbage is collected. */
+  private readonly unused: Uint8Array[] = [];
   private limits: { ms: number; errors: number } = { ...PATIENT };
 
   constructor(admin: Admin, digest: Digest) {
@@ -53,15 +65,36 @@ export class LogReader {
     return Math.min(Math.max(offset, log.logStartOffset), log.highWatermark);
   }
 
-  /** Returns the batches from an offset below the cut's end. `isRemote` says whether it has left the leader's disk. */
-  async fetch(log: CutLog, offset: number, maxBytes: number, isRemote: boolean): Promise<Iterable<Uint8Array>> {
+  /**
+   * Returns the batches from an offset below the cut's end, which are valid only during the iteration. `isRemote` says
+   * whether the offset has left the leader's disk.
+   */
+  async fetch(log: CutLog, offset: number, isRemote: boolean): Promise<Iterable<Uint8Array>> {
+    const { unused } = this;
+    const memory = unused.pop() ?? new Uint8Array(RESPONSE_BYTES);
+    const batches = await this.read({ log, offset }, isRemote, { maxBytes: FETCH_BYTES, memory });
+    return (function* () {
+      try {
+        yield* batches;
+      } finally {
+        unused.push(memory);
+      }
+    })();
+  }
+
+  /** Like `fetch`, but returns only the first batch, which stays valid. */
+  async fetchBatch(log: CutLog, offset: number, isRemote: boolean): Promise<Uint8Array | undefined> {
+    const [batch] = await this.read({ log, offset }, isRemote, { maxBytes: 1 });
+    return batch;
+  }
+
+  private async read(position: Position, isRemote: boolean, room: Room): Promise<Iterable<Uint8Array>> {
     const { runtime } = this.admin;
+    const { log, offset } = position;
     const what = `${nameOf(log)} cannot be read at offset ${offset}`;
     const deadlineNs = runtime.monotonicNs() + this.limits.ms * 1e6;
     for (let errors = 0; ; await runtime.pause(RETRY_PAUSE_MS)) {
-      const { errorCode, records } = (await request(await this.admin.broker(log.leader), [{ log, offset }], maxBytes))(
-        log,
-      );
+      const { errorCode, records } = (await request(await this.admin.broker(log.leader), [position], room))(log);
       if (isRemote && errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
         if (++errors < this.limits.errors) continue;
         this.limits.errors = IMPATIENT.errors;
@@ -89,7 +122,7 @@ export class LogReader {
     return async (positions) => {
       try {
         link ??= await this.admin.broker(leader);
-        const responseOf = await request(link, positions, SHARED_FETCH_BYTES, PARTITION_BYTES);
+        const responseOf = await request(link, positions, SHARED_ROOM);
         return (log) => {
           const { errorCode, records } = responseOf(log);
           const what = `${nameOf(log)} could not be read`;
@@ -115,8 +148,7 @@ export class LogReader {
 async function request(
   link: BrokerLink,
   positions: readonly Position[],
-  maxBytes: number,
-  partitionMaxBytes = maxBytes,
+  { maxBytes, partitionMaxBytes = maxBytes, memory }: Room,
 ): Promise<(log: CutLog) => { errorCode: number; records: Uint8Array }> {
   const { isForeign } = positions[0].log;
   const topics = [...Map.groupBy(positions, ({ log }) => log.topicId)].map(([topicId, own]) => ({
@@ -133,7 +165,12 @@ async function request(
   const version = isForeign ? LAST_FETCH_WITH_NAMES : Apis.Fetch.maxVersion;
   const keyOf = ({ topic, topicId }: Pick<CutLog, "topic" | "topicId">, partition: number): string =>
     `${isForeign ? topic : topicId} ${partition}`;
-  const { responses, errorCode } = await callFetch(link, body, FETCH_TIMEOUT_MS, version);
+  const lending: ReadLink = {
+    call: (api, sent, timeoutMs, maxVersion) => link.call(api, sent, timeoutMs, maxVersion, memory),
+    versionOf: (api) => link.versionOf(api),
+    requireVersion: (api) => link.requireVersion(api),
+  };
+  const { responses, errorCode } = await callFetch(lending, body, FETCH_TIMEOUT_MS, version);
   const byKey = new Map(
     responses.flatMap(({ partitions, ...name }) => partitions.map((each) => [keyOf(name, each.partitionIndex), each])),
   );

@@ -2,6 +2,9 @@ import { createHash } from "node:crypto";
 import { isUuid, type Uuid } from "../../core/base/uuid.ts";
 import { topicNameError } from "../../core/metadata/topic-names.ts";
 
+/** Size up to which batches are joined into one chunk. */
+export const CHUNK_BYTES = 4 * 1024 * 1024;
+
 /** An object in the store, which is named after its SHA-256. */
 export interface StoredObject {
   readonly sha256: string;

@@ -86,7 +86,8 @@ export class Moment extends Backup {
       const needed = pieces.filter(([log]) => (takers[log]?.since ?? Number.POSITIVE_INFINITY) <= number);
       for (const [index, inPart] of [...Map.groupBy(needed, ([, part]) => part)].sort(([a], [b]) => a - b)) {
         const part = parts.at(index);
-        const bytes = part === undefined ? body : await rounds.repository.read(part, "", partName(round, part));
+        const bytes =
+          part === undefined ? body : await rounds.repository.read(part, "", { name: partName(round, part) });
         for (const [log, , position, size] of inPart)
           await takers[log]?.feed.take(bytes.subarray(position, position + size));
         this.onProgress?.(bytes.length, round.takenAt);

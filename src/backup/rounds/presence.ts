@@ -157,7 +157,7 @@ export class Presence {
   private async confirm(name: string, object: StoredObject): Promise<Damage[]> {
     this.requests++;
     try {
-      await this.rounds.repository.read(object, "", name);
+      await this.rounds.repository.read(object, "", { name });
       this.onRead?.(object.bytes);
       return [];
     } catch (error) {

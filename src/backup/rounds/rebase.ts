@@ -82,8 +82,7 @@ async function hasChunk(
   if (chunk === undefined || chunk.end <= entry.start) return true;
   if (log === undefined || !isSameLeader(log, entry)) return false;
   try {
-    const [batch] = await reader.fetch(log, chunk.end - 1, 1, false);
-    return compareLastBatch(chunk, batch) === "same";
+    return compareLastBatch(chunk, await reader.fetchBatch(log, chunk.end - 1, false)) === "same";
   } catch (error) {
     if (error instanceof Failure || error instanceof OutdatedCut) return false;
     throw error;

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
-import { access, copyFile, link, mkdir, open, readdir, rm, rmdir, stat, unlink } from "node:fs/promises";
+import { access, copyFile, link, mkdir, readdir, readFile, rm, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFileDurably, syncEntries } from "../disk/durable-files.ts";
 import { type Modes, modesIn, PRIVATE_MODES } from "../disk/file-modes.ts";
@@ -38,8 +38,10 @@ export class DirectoryObjects implements ObjectStore {
     return sizes;
   }
 
-  get(name: string): Promise<Uint8Array | null> {
-    return this.unlessMissing(readWhole(join(this.location, name)));
+  get(name: string, memory?: Uint8Array): Promise<Uint8Array | null> {
+    const buffer = (size: number): Uint8Array =>
+      memory !== undefined && size <= memory.length ? memory : Buffer.allocUnsafeSlow(size);
+    return this.unlessMissing(readFile(join(this.location, name), { buffer }));
   }
 
   /** Only its owner can read the file, because metadata has credentials. */
@@ -95,22 +97,6 @@ export class DirectoryObjects implements ObjectStore {
     // While the directory is not mounted, every object would seem not to exist.
     if (result === null) await access(this.location);
     return result;
-  }
-}
-
-/** Reads a file that never changes. `readFile` would take a turn of the event loop for each 512 KiB. */
-async function readWhole(path: string): Promise<Buffer> {
-  const file = await open(path, "r");
-  try {
-    const bytes = Buffer.allocUnsafeSlow((await file.stat()).size);
-    for (let at = 0; at < bytes.length;) {
-      const { bytesRead } = await file.read(bytes, at, bytes.length - at, at);
-      if (bytesRead === 0) return bytes.subarray(0, at);
-      at += bytesRead;
-    }
-    return bytes;
-  } finally {
-    await file.close();
   }
 }
 

@@ -6,8 +6,8 @@ export interface ObjectStore {
   readonly verifiesWrites: boolean;
   /** Returns the sizes of all objects below `folder`, by their names relative to it. */
   list(folder: string): Promise<Map<string, number>>;
-  /** Returns null if the object does not exist. */
-  get(name: string): Promise<Uint8Array | null>;
+  /** Returns null if the object does not exist. It is read into `memory`, if it fits. */
+  get(name: string, memory?: Uint8Array): Promise<Uint8Array | null>;
   /** Stores an object atomically and durably. */
   put(name: string, bytes: Uint8Array): Promise<void>;
   /** Like `put`, but leaves an existing object unchanged. Returns false if there is one, perhaps from a retry. */

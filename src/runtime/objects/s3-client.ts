@@ -56,8 +56,9 @@ export class S3Client {
     return withRetries(() => this.transport.send(request, read));
   }
 
-  get(key: string): Promise<Buffer> {
-    return this.call({ method: "GET", key }, (response, what) => readAll(response, MAX_BODY_BYTES, what));
+  /** Returns an object. It is read into `memory`, if it fits. */
+  get(key: string, memory?: Uint8Array): Promise<Buffer> {
+    return this.call({ method: "GET", key }, (response, what) => readAll(response, MAX_BODY_BYTES, what, memory));
   }
 
   /** Reads a part of an object. Returns the number of bytes, which is less than requested only at the end. */

@@ -21,8 +21,8 @@ export class S3Objects implements ObjectStore {
     return new Map(objects.map(({ name, bytes }) => [name, bytes]));
   }
 
-  get(name: string): Promise<Uint8Array | null> {
-    return this.client.get(this.prefix + name).catch(ignoreMissing);
+  get(name: string, memory?: Uint8Array): Promise<Uint8Array | null> {
+    return this.client.get(this.prefix + name, memory).catch(ignoreMissing);
   }
 
   put(name: string, bytes: Uint8Array): Promise<void> {

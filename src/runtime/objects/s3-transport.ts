@@ -7,6 +7,7 @@ import { performance, setTimeout, wallMs } from "../time/real-time.ts";
 import { fetchCredentials } from "./s3-credential-sources.ts";
 import { CredentialCache } from "./s3-credentials.ts";
 import { connectionError, responseError, S3Error } from "./s3-errors.ts";
+import { limitUsedBuffers } from "./used-buffers.ts";
 
 /** Time without any data after which a request fails, in ms. */
 const SILENCE_MS = 30_000;
@@ -136,16 +137,27 @@ export async function withRetries<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Returns the body of a response. Throws if it is incomplete, or longer than `maxBytes`. */
-export async function readAll(response: IncomingMessage, maxBytes: number, what: string): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
+/** Returns the body of a response, in `memory` if it fits. Throws if it is incomplete, or longer than `maxBytes`. */
+export async function readAll(
+  response: IncomingMessage,
+  maxBytes: number,
+  what: string,
+  memory: Uint8Array = new Uint8Array(0),
+): Promise<Buffer> {
+  const excess: Buffer[] = [];
+  let [length, filled] = [0, 0];
   for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
     if (length > maxBytes) throw protocolError(what, `more than ${maxBytes} bytes`);
-    chunks.push(chunk);
+    if (length > memory.length) excess.push(chunk);
+    else {
+      filled += chunk.copy(memory, filled);
+      // Node allocates two buffers for each piece.
+      limitUsedBuffers();
+    }
   }
-  return Buffer.concat(chunks);
+  const head = Buffer.from(memory.buffer, memory.byteOffset, filled);
+  return excess.length === 0 ? head : Buffer.concat([head, ...excess]);
 }
 
 /** Returns the error for a response that S3 would not send. */
