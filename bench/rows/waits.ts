@@ -3,6 +3,7 @@ import { compareCopies } from "../waits/copies.ts";
 import { compareResends, POLICIES } from "../waits/dead-letters.ts";
 import { compareHandshakes } from "../waits/handshakes.ts";
 import { compareNewTopics, NEW_TOPIC } from "../waits/new-topics.ts";
+import { compareS3, S3_TASKS } from "../waits/s3.ts";
 import { compareSchemas, FORMATS } from "../waits/schemas.ts";
 import { compareBindings, LANGUAGES } from "../waits/wait-for.ts";
 import type { Comparisons } from "../waits/workbench.ts";
@@ -49,12 +50,16 @@ const SCHEMA_TASKS = ["produce", "validation", "consume"].flatMap((task) => FORM
 const BINDING_TASKS = ["waitFor", "produce", "records"].flatMap((task) => LANGUAGES.map((each) => `${task}, ${each}`));
 const RESENDS = POLICIES.map((policy) => `dlq resend, ${policy}`);
 
-/** The processor time of what a user waits for, beside the least that could do the job. They need bash and kcat. */
+/**
+ * The processor time of what a user waits for, beside the least that could do the job. They need bash and kcat. `s3`
+ * compares elapsed time, and needs curl and micromamba too.
+ */
 export const WAITS: Rows = {
   commands: comparedRow(COMMANDS, [1], 3, compareCommands),
   schemas: comparedRow([...SCHEMA_TASKS, "produce, Avro from CSV"], [10_000, 100_000], 1.5, compareSchemas),
   resends: comparedRow(RESENDS, [2000, 20_000], 8, compareResends),
   copies: comparedRow(["backup create", "backup restore", "undo restore"], [40_000, 400_000], 4, compareCopies),
+  s3: comparedRow(S3_TASKS, [400_000], 4, compareS3),
   "wait-for": comparedRow(BINDING_TASKS, [10_000, 100_000], 2, compareBindings),
   "new-topics": comparedRow([NEW_TOPIC], [6000], 2, compareNewTopics),
   handshakes: comparedRow(["a TLS handshake"], [200, 2000], 1.5, compareHandshakes),
