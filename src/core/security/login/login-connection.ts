@@ -104,8 +104,8 @@ export class LoginConnection implements Connection, ConnectionHandler {
     this.socket.resume();
   }
 
-  makeRoom(headBytes: number, restBytes: number): Uint8Array | null {
-    return (this.splitter === null && this.socket.makeRoom?.(headBytes, restBytes)) || null;
+  makeRoom(headBytes: number, restBytes: number, memory?: Uint8Array): Uint8Array | null {
+    return (this.splitter === null && this.socket.makeRoom?.(headBytes, restBytes, memory)) || null;
   }
 
   recycle(isUnused: boolean): void {
