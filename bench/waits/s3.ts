@@ -7,8 +7,9 @@ const ACTIONS = ["create", "verify", "restore"];
 const DISTANCES = ["on loopback", "30 ms away"];
 export const S3_TASKS = DISTANCES.flatMap((distance) => ACTIONS.map((action) => `backup ${action}, S3 ${distance}`));
 
-/** As many transfers at a time as a backup has. */
-const CURL = `curl --silent --show-error --fail --fail-early --noproxy '*' --parallel --parallel-immediate --parallel-max 8 \
+/** As many transfers at a time as a backup has. Like a backup, it retries while SeaweedFS is short of volumes. */
+const CURL = `curl --silent --show-error --fail --fail-early --retry 3 --noproxy '*' \
+  --parallel --parallel-immediate --parallel-max 8 \
   --aws-sigv4 aws:amz:us-east-1:s3 --user ${S3_KEYS.accessKeyId}:${S3_KEYS.secretAccessKey} \
   --header 'x-amz-content-sha256: UNSIGNED-PAYLOAD'`;
 
