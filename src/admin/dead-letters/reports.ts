@@ -7,8 +7,9 @@ import { addReasons, type ReasonCount, undecidedLines } from "../search/verdict.
 export const CONTENT_SOURCES = ["origin", "dead-letter"] as const;
 export type ContentSource = (typeof CONTENT_SOURCES)[number];
 
-/** The end of each reason for holding back a record whose key has changed. */
+/** Part of each reason for holding back a record that would get new readers. */
 export const NEW_READERS_ADVICE = "add --allow-new-readers";
+/** The end of each reason for holding back a record whose key has changed. */
 export const OVERWRITE_ADVICE = "--overwrite sends it anyway.";
 
 export interface LetterPlace {
