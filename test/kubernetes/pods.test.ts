@@ -150,8 +150,15 @@ describe("the chart on real pods", { skip: toolSkipReason("micromamba", "--versi
     assert.equal(await release.holdfast("consume", "orders", "--from-beginning"), "hello");
   });
 
-  step("a rollback fails no send", async () => {
+  step("a rollback fails no send, and revokes the password of the user that it removes", async () => {
+    const password = async () => (await release.saveSecret("auth"))["shop-password"];
+    const revoked = await password();
     await release.helm("rollback", "--wait");
+    assert.notEqual(await password(), revoked);
+    const settings = { ...(await release.clientSettings()), "sasl.username": "shop", "sasl.password": revoked };
+    const options = Object.entries({ ...settings, "sasl.mechanism": "SCRAM-SHA-512" });
+    const login = node.run("kcat", ...options.flatMap((entry) => ["-X", entry.join("=")]), "-m", "20", "-L");
+    await assert.rejects(login, /invalid credentials/i);
     assert.deepEqual(await release.pods(".spec.containers[0].image"), Array(3).fill(IMAGE));
     await load.assertContinues();
   });
