@@ -119,9 +119,8 @@ describe("the chart on real pods", { skip: toolSkipReason("micromamba", "--versi
   step(
     "after a wrong value in the upgrade from the released chart, a second pod that is killed comes back",
     async () => {
-      execFileSync("git", ["archive", `--output=${node.folder}/old.tgz`, `${LAST_RELEASE}:deploy/helm`], {
-        cwd: repositoryRoot(),
-      });
+      const archive = ["archive", `--output=${node.folder}/old.tgz`, `${LAST_RELEASE}:deploy/helm`, "holdfast"];
+      execFileSync("git", archive, { cwd: repositoryRoot() });
       await release.helm("install", "old.tgz", "--values", node.save("values.yaml", { image }), "--wait");
       await assertSurvivesWrongValue();
       await release.helm("rollback", "1", "--wait");
