@@ -104,12 +104,14 @@ function removeFirstSegments(log: Log, count: number): void {
   dropTailBelow(log, start);
   log.reader.onSegmentsRemoved(removed);
   retireSegments(removed);
+  // A crash brings these segments back until they are discarded, so no checkpoint may remove their snapshots as strays.
+  const snapshotRemovals = removed.map(({ baseOffset }) => log.snapshots.retire(baseOffset));
   // The inventory must have the new start first, because missing files would look like a loss.
   const discard = (): void => {
     moveKept();
     discardSegments(log, removed);
     log.guard(() => {
-      for (const segment of removed) log.snapshots.remove(segment.baseOffset);
+      for (const remove of snapshotRemovals) remove();
     });
     if (count >= SEGMENTS_PER_TURN)
       log.context.onRemovalPaused?.(() => {
